@@ -1,19 +1,19 @@
 name: broker-zone-loss
-title: Lose a zone with a broker and consumers in it
+title: Lose a zone that has a broker and consumers
 why: >-
-  A broker's disk stays in its zone, and so does the broker. Two of three must be enough to take events and to hand them out, until
-  the power is back.
+  A broker's disk is tied to its zone, so the broker can't move. Until power returns, two brokers of three must be enough to
+  accept and deliver events.
 tags: [kubernetes, events, zone]
 lab: specimen
 
 parameters:
   zone: { default: any, description: the zone whose nodes are lost }
-  topic: { default: payments.made, description: where events are published }
-  told-in: { default: notifications.sent, description: where the last consumer tells of each event that it has dealt with }
-  event: { default: '{"id":"{id}","account":"acc_{key}","amountPence":1}', description: 'what an event says, with its id and its key' }
-  power-is-back: { default: 60s, description: 'how long no new machine is launched; longer than events may be held up' }
-  flows-again-within: { default: 40s, description: how long events may be held up }
-  whole-again-within: { default: 5m, description: how long nodes may take to be whole again }
+  topic: { default: payments.made, description: the topic that events are published to }
+  told-in: { default: notifications.sent, description: the topic where the last consumer reports each event it has processed }
+  event: { default: '{"id":"{id}","account":"acc_{key}","amountPence":1}', description: 'the body of an event, with its id and key' }
+  power-is-back: { default: 60s, description: 'how long launches are suspended; longer than events may be delayed' }
+  flows-again-within: { default: 40s, description: how long events may be delayed }
+  whole-again-within: { default: 5m, description: how long the nodes may take to recover }
 
 probes:
   events: { kind: events, topic: $topic, readFrom: $told-in, text: $event, rate: 40/s, every: 250ms, timeout: 5s, overdueAfter: 10s, lostAfter: 30s }
@@ -26,7 +26,7 @@ faults:
   - { id: nodes, kind: node-loss, after: launches, select: { zone: $zone } }
 
 slos:
-  - { name: events are soon published and delivered again, probe: events, longestOutage: $flows-again-within }
+  - { name: events soon flow again, formerly: events are soon published and delivered again, probe: events, longestOutage: $flows-again-within }
   - { name: no event is lost, probe: events, lossless: true }
   - { name: every node is ready again, probe: nodes, recoversWithin: $whole-again-within }
 
@@ -36,7 +36,7 @@ abort:
 limits: { zones: 1, instances: 2, etcdMembersDown: 1, nodes: 2, podsOfWorkload: 67% }
 recovery: { timeout: 10m, stableFor: 8s }
 
-# Which stream is gone depends on the zone: that to which is published, or one that consumers read. An event for a stream that is
-# gone waits in vain, or is refused at once, as nobody is there to take it.
+# The zone decides which stream is lost: the one that is published to, or one that consumers read. An event for a lost stream
+# times out, or is rejected at once because no broker is there to take it.
 failsWhen:
-  - { sabotage: broker-unreplicated, slo: events are soon published and delivered again, because: [timeout, unreachable, events are overdue] }
+  - { sabotage: broker-unreplicated, slo: events soon flow again, because: [timeout, unreachable, events are overdue] }

@@ -1,18 +1,18 @@
 name: consumer-loss
-title: Lose a consumer in the middle of its batch
+title: Kill a consumer in the middle of a batch
 why: >-
-  Events are dealt with long after the request was answered, and nobody asks again. What a consumer had in hand when it died must
-  go to another one: nothing is lost, and at most the batch comes twice.
+  Events are processed long after the request was answered, so no client will retry them. The events that a consumer held when it
+  died must go to another one: none is lost, and at most one batch is delivered twice.
 tags: [kubernetes, events]
 lab: specimen
 
 parameters:
-  namespace: { default: bank, description: where the consumer is }
-  workload: { default: deployment/ledger, description: whose pod is killed }
-  topic: { default: payments.made, description: where events are published }
-  told-in: { default: notifications.sent, description: where the last consumer tells of each event that it has dealt with }
-  event: { default: '{"id":"{id}","account":"acc_{key}","amountPence":1}', description: 'what an event says, with its id and its key' }
-  batch: { default: 100, description: how many events a consumer has in hand at the most }
+  namespace: { default: bank, description: the consumer's namespace }
+  workload: { default: deployment/ledger, description: the workload whose pod is killed }
+  topic: { default: payments.made, description: the topic that events are published to }
+  told-in: { default: notifications.sent, description: the topic where the last consumer reports each event it has processed }
+  event: { default: '{"id":"{id}","account":"acc_{key}","amountPence":1}', description: 'the body of an event, with its id and key' }
+  batch: { default: 100, description: the most events that a consumer holds at once }
   ready-again-within: { default: 2m, description: how long the replacement may take to be ready }
 
 probes:
@@ -26,7 +26,7 @@ faults:
 
 slos:
   - { name: no event is lost, probe: events, lossless: true }
-  - { name: at most a batch comes twice, probe: events, duplicates: $batch }
+  - { name: at most one batch is delivered twice, formerly: at most a batch comes twice, probe: events, duplicates: $batch }
   - { name: every pod is ready again, probe: pods, recoversWithin: $ready-again-within }
 
 abort:

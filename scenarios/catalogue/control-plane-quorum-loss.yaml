@@ -1,15 +1,15 @@
 name: control-plane-quorum-loss
-title: Lose the quorum of the control plane's etcd
+title: Lose quorum in the control plane's etcd
 why: >-
-  The state of Kubernetes is in etcd: without its quorum the API takes no writes, nothing is scheduled and nothing is replaced.
-  The pods that run must go on running, and everything must work again afterwards without help.
+  Kubernetes keeps its state in etcd. Without quorum the API accepts no writes, and nothing is scheduled or replaced. Running pods
+  must keep running, and afterwards everything must recover without help.
 tags: [kubernetes, etcd, quorum]
 
 parameters:
-  namespace: { default: shop, description: where the service is }
-  workload: { default: deployment/web, description: a workload whose pods must live through it }
+  namespace: { default: shop, description: the service's namespace }
+  workload: { default: deployment/web, description: a workload whose pods must survive }
   back-within: { default: 5m, description: how long the API may be down }
-  whole-again-within: { default: 5m, description: how long everything may take to be whole again }
+  whole-again-within: { default: 5m, description: how long everything may take to recover }
 
 probes:
   api: { kind: kube-api, every: 250ms, timeout: 2s }
@@ -25,9 +25,9 @@ faults:
   - { id: majority, kind: instance-terminate, at: 0s, select: { role: etcd, pick: majority } }
 
 slos:
-  - { name: quorum is back by itself, probe: quorum, recoversWithin: $back-within }
+  - { name: quorum recovers on its own, formerly: quorum is back by itself, probe: quorum, recoversWithin: $back-within }
   # Broken under no-replacement and no-volume: four of nine members can't elect a leader.
-  - { name: the API is back by itself, probe: api, recoversWithin: $back-within }
+  - { name: the API recovers on its own, formerly: the API is back by itself, probe: api, recoversWithin: $back-within }
   - { name: every pod is ready, probe: pods, recoversWithin: $whole-again-within }
   - { name: all replicas are available, formerly: the workload has all that it wants, probe: workload, recoversWithin: $whole-again-within }
   - { name: every node is ready, probe: nodes, recoversWithin: $whole-again-within }
@@ -40,4 +40,4 @@ limits: { zones: 2, instances: 5, etcdMembersDown: 5, quorumLoss: expected }
 recovery: { timeout: 10m, stableFor: 3s }
 
 failsWhen:
-  - { sabotage: no-volume, slo: the API is back by itself }
+  - { sabotage: no-volume, slo: the API recovers on its own }

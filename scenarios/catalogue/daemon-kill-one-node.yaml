@@ -1,12 +1,12 @@
 name: daemon-kill-one-node
-title: Kill the daemon of one node
+title: Kill the daemon on one node
 why: >-
-  All services of a node go through its daemon, and nothing else takes its place there: it must be back on the very same node.
+  Every service on a node depends on that node's daemon, and no other can stand in for it. It must come back on the same node.
 tags: [kubernetes, daemon]
 
 parameters:
-  namespace: { default: shop, description: where the daemon is }
-  daemon: { default: daemonset/agent, description: whose pod is killed }
+  namespace: { default: shop, description: the daemon's namespace }
+  daemon: { default: daemonset/agent, description: the workload whose pod is killed }
   whole-again-within: { default: 2m, description: how long the daemon may take to be ready again }
 
 probes:
@@ -22,7 +22,7 @@ faults:
 slos:
   - { name: the daemon is ready again on its node, probe: pods, recoversWithin: $whole-again-within }
   - { name: every node has its daemon, probe: daemons, recoversWithin: $whole-again-within }
-  - { name: what was killed is gone, probe: gone, recoversWithin: $whole-again-within }
+  - { name: killed pods have ended, formerly: what was killed is gone, probe: gone, recoversWithin: $whole-again-within }
 
 abort:
   - { probe: daemons, badFor: 4m }
@@ -32,4 +32,4 @@ recovery: { timeout: 5m, stableFor: 3s }
 
 failsWhen:
   - { sabotage: slow-start, slo: the daemon is ready again on its node }
-  - { sabotage: stuck-terminating, slo: what was killed is gone }
+  - { sabotage: stuck-terminating, slo: killed pods have ended }

@@ -1,16 +1,16 @@
 name: deploy-behind-balancer
 title: Roll out the gateway behind its load balancer
 why: >-
-  A rollout takes every pod out of the load balancer and puts others in. Requests that are under way must be finished, and no new one may
-  go to a pod that ends. That takes a pod that goes on serving while it drains, and a balancer that lets go of it in time.
+  A rollout replaces every pod behind the load balancer. Requests in flight must complete, and no new request may go to a
+  terminating pod. That needs pods that keep serving while they drain, and a load balancer that deregisters them in time.
 tags: [kubernetes, mesh, balancer]
 lab: specimen
 
 parameters:
-  namespace: { default: bank, description: where the gateway is }
-  workload: { default: deployment/api-gateway, description: what is rolled out }
-  target-group: { default: edge, description: in which the load balancer has its pods }
-  url: { default: 'http://api.bank.eu-west-1.i.lab.example.com/accounts/acc_1', description: what customers ask the load balancer for }
+  namespace: { default: bank, description: the gateway's namespace }
+  workload: { default: deployment/api-gateway, description: the workload to roll out }
+  target-group: { default: edge, description: the target group that its pods are in }
+  url: { default: 'http://api.bank.eu-west-1.i.lab.example.com/accounts/acc_1', description: the URL that customers request from the load balancer }
   whole-again-within: { default: 3m, description: how long the rollout may take }
 
 probes:
@@ -26,7 +26,7 @@ faults:
 slos:
   - { name: no request fails while targets drain, probe: requests, always: true }
   - { name: every target is healthy again, probe: targets, recoversWithin: $whole-again-within }
-  - { name: every pod is of the new version, probe: pods, recoversWithin: $whole-again-within }
+  - { name: every pod runs the new version, formerly: every pod is of the new version, probe: pods, recoversWithin: $whole-again-within }
 
 abort:
   - { probe: requests, badFor: 60s }

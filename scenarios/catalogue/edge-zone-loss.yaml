@@ -1,18 +1,18 @@
 name: edge-zone-loss
-title: Cut a zone off behind the load balancer
+title: Cut off a zone behind the load balancer
 why: >-
-  A third of the targets falls silent, and so does the load balancer's own address in that zone. Its name must lead elsewhere, and it must
-  stop sending to what doesn't answer, while the zone is still cut off. Once it is back, it must be used again.
+  A third of the targets go silent, and so does the load balancer's own address in that zone. While the zone is cut off, DNS must
+  point elsewhere and the load balancer must stop sending to the silent targets. Once the zone is back, it must get traffic again.
 tags: [kubernetes, mesh, zone, network, balancer]
 lab: specimen
 
 parameters:
   zone: { default: any, description: the zone that is cut off }
   role: { default: worker, description: the machines behind the load balancer }
-  target-group: { default: edge, description: in which the load balancer has its targets }
-  url: { default: 'http://api.bank.eu-west-1.i.lab.example.com/accounts/acc_1', description: what customers ask the load balancer for }
+  target-group: { default: edge, description: the load balancer's target group }
+  url: { default: 'http://api.bank.eu-west-1.i.lab.example.com/accounts/acc_1', description: the URL that customers request from the load balancer }
   longest-outage: { default: 10s, description: how long some requests may fail }
-  zone-is-away-for: { default: 30s, description: 'how long the zone is cut off: longer than some requests may fail' }
+  zone-is-away-for: { default: 30s, description: 'how long the zone is cut off; longer than requests may fail' }
   whole-again-within: { default: 5m, description: how long the targets may take to be healthy again }
 
 probes:
@@ -31,7 +31,7 @@ slos:
 abort:
   - { probe: requests, badFor: 60s }
 
-# What else is in the zone is cut off as well.
+# Everything else in the zone is cut off too.
 limits: { zones: 1, instances: 6, etcdMembersDown: 3, nodes: 2, podsOfWorkload: 67%, bystanders: [etcd, master, vault] }
 recovery: { timeout: 10m, stableFor: 8s }
 

@@ -1,21 +1,21 @@
 name: edge-zone-shifted
-title: Move customers out of a zone that answers too late
+title: Shift traffic away from a slow zone
 why: >-
-  The gateway in one zone is well, and all that it asks for comes seconds late. Health checks see nothing of that, so nobody but people can
-  help. A zonal shift has to get every customer out of there at once, without anybody knowing yet what is wrong.
+  The gateway in one zone is healthy, but every call it makes takes seconds too long. Health checks can't see that, so people have
+  to step in. A zonal shift must move all customers out of the zone at once, before anyone knows what is wrong.
 tags: [kubernetes, mesh, zone, gray, balancer]
 lab: specimen
 
 parameters:
-  zone: { default: any, description: the zone that gets slow }
-  namespace: { default: mesh, description: where linkerd is }
-  daemon: { default: daemonset/linkerd, description: the DaemonSet of linkerd }
-  delay: { default: 6s, description: 'how much longer each request there takes: longer than customers wait' }
-  slow-for: { default: 40s, description: how long }
-  load-balancer: { default: edge, description: whose traffic is moved away }
-  people-act-after: { default: 5s, description: how long it takes people to notice and to act }
-  url: { default: 'http://api.bank.eu-west-1.i.lab.example.com/accounts/acc_1', description: what customers ask the load balancer for }
-  served-again-within: { default: 20s, description: how long some customers may get no answer in time }
+  zone: { default: any, description: the zone to slow down }
+  namespace: { default: mesh, description: linkerd's namespace }
+  daemon: { default: daemonset/linkerd, description: linkerd's DaemonSet }
+  delay: { default: 6s, description: 'the delay added to each request there; longer than customers wait' }
+  slow-for: { default: 40s, description: how long the slowdown lasts }
+  load-balancer: { default: edge, description: the load balancer whose traffic is shifted }
+  people-act-after: { default: 5s, description: how long people take to notice and act }
+  url: { default: 'http://api.bank.eu-west-1.i.lab.example.com/accounts/acc_1', description: the URL that customers request from the load balancer }
+  served-again-within: { default: 20s, description: how long some customers may see timeouts }
 
 probes:
   customers: { kind: http, url: $url, rate: 12/s, every: 500ms, timeout: 2s, connection: close }

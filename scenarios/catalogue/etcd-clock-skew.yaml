@@ -1,16 +1,16 @@
 name: etcd-clock-skew
-title: Set the clock of the etcd leader ahead
+title: Set the etcd leader's clock ahead
 why: >-
-  Clocks drift, and jump when a machine wakes up or finds its time server again. etcd counts leases and elections by the time
-  that passes, not by the clock: nobody must lose the lead, a lease or a write because one machine believes it is tomorrow.
+  Clocks drift, and they jump when a machine wakes up or reconnects to its time server. etcd times leases and elections by elapsed
+  time, not by the wall clock, so no leadership, lease or write may be lost because one machine thinks it is tomorrow.
 tags: [etcd, leader, clock, gray]
-# Its machines all have the clock of the computer that they are on.
+# A lab's machines all share the host's clock.
 lab: none
 
 parameters:
-  ahead: { default: 1h, description: 'how far; TLS certificates that expire before then are refused by that member' }
+  ahead: { default: 1h, description: 'how far ahead; the member will reject TLS certificates that expire before then' }
   right-again-after: { default: 30s, description: how long the clock is wrong }
-  whole-again-within: { default: 1m, description: how long the member may take to be as the others }
+  whole-again-within: { default: 1m, description: how long the member may take to recover }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }
@@ -25,7 +25,7 @@ faults:
 
 slos:
   - { name: quorum is never lost, probe: quorum, always: true }
-  - { name: writes go on, probe: writes, longestOutage: 2s }
+  - { name: writes continue, formerly: writes go on, probe: writes, longestOutage: 2s }
   - { name: every member is healthy, probe: members, recoversWithin: $whole-again-within }
   - { name: etcd stays consistent, probe: consistency, consistent: true }
 

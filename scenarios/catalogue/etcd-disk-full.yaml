@@ -1,14 +1,14 @@
 name: etcd-disk-full
-title: Fill the disk of the etcd leader
+title: Fill the etcd leader's disk
 why: >-
-  etcd ends when it can't write, and ends again each time that it is started. The other members must elect a leader, and
-  the one with the full disk must be back by itself, with its data, once there is room.
+  etcd exits when it can't write, and exits again on every restart. The other members must elect a leader, and once there is free
+  space the member must come back on its own, with its data.
 tags: [etcd, leader, disk]
 
 parameters:
-  data: { default: /var/lib/etcd, description: a folder on the disk that etcd's database is on }
+  data: { default: /var/lib/etcd, description: a folder on the disk that holds etcd's database }
   room-again-after: { default: 20s, description: how long the disk is full }
-  whole-again-within: { default: 2m, description: how long the member may take to be whole again }
+  whole-again-within: { default: 2m, description: how long the member may take to recover }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }

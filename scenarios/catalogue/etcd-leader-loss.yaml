@@ -1,12 +1,12 @@
 name: etcd-leader-loss
 title: Lose the etcd leader
 why: >-
-  Without a leader etcd takes no writes. The members that stay must elect another one within seconds, and the machine
-  that led must be replaced by itself and find its data again.
+  Without a leader, etcd accepts no writes. The remaining members must elect a new one within seconds, and the lost machine must
+  be replaced automatically and get its data back.
 tags: [etcd, leader]
 
 parameters:
-  whole-again-within: { default: 5m, description: how long the group and the member may take to be whole again }
+  whole-again-within: { default: 5m, description: how long the group and the member may take to recover }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }
@@ -26,10 +26,10 @@ slos:
   - name: failed writes spend at most 2 % of the month's error budget
     probe: writes
     errorBudget: { slo: 99.95%, window: 30d, spend: 2% }
-  - { name: every group is whole again, probe: groups, recoversWithin: $whole-again-within }
+  - { name: every group is back at full capacity, formerly: every group is whole again, probe: groups, recoversWithin: $whole-again-within }
   - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
-  # Broken under etcd-stale-reads, etcd-watch-gap and, where volumes come back, etcd-lost-write.
-  - { name: etcd tells no lie, probe: lies, consistent: true }
+  # Broken under etcd-stale-reads, etcd-watch-gap and, if volumes are reattached, etcd-lost-write.
+  - { name: etcd stays consistent, formerly: etcd tells no lie, probe: lies, consistent: true }
 
 abort:
   - { probe: writes, badFor: 60s }

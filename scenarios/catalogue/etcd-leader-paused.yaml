@@ -1,8 +1,8 @@
 name: etcd-leader-paused
 title: Pause the etcd leader
 why: >-
-  A process that hangs is worse than one that is gone: its connections stay open, and nobody is told. The other members must
-  elect a leader within seconds, and the old one must follow it when it continues.
+  A hung process is worse than a dead one: its connections stay open, so its peers get no error. The other members must elect a
+  new leader within seconds, and the old one must follow it when it resumes.
 tags: [etcd, leader, gray]
 
 parameters:

@@ -1,12 +1,12 @@
 name: etcd-leader-slow-disk
-title: Slow down the disk of the etcd leader
+title: Slow down the etcd leader's disk
 why: >-
-  A leader writes to its disk before it tells the others, so its disk sets the pace of all writes. It only loses the lead
-  when a write takes longer than an election timeout. A disk that is merely slow keeps everybody waiting, and nothing fails.
+  The leader writes to its own disk before it tells the others, so that disk sets the pace of all writes. It loses leadership only
+  if a write takes longer than the election timeout. A disk that is merely slow keeps every client waiting, and nothing fails.
 tags: [etcd, leader, disk, gray]
 
 parameters:
-  delay: { default: 300ms, description: 'how much longer each fsync takes; with 3s, another member takes the lead' }
+  delay: { default: 300ms, description: 'the delay added to each fsync; with 3s, another member becomes leader' }
   slow-for: { default: 15s, description: how long the disk is slow }
   whole-again-within: { default: 1m, description: how long the member may take to catch up }
 
@@ -24,7 +24,7 @@ faults:
 slos:
   - { name: quorum is never lost, probe: quorum, always: true }
   - { name: writes are back within 10 s, probe: writes, longestOutage: 10s }
-  - { name: half of the writes take less than 2 s meanwhile, probe: writes, latency: { p50: 2s }, during: fault }
+  - { name: half of the writes take under 2 s during the fault, formerly: half of the writes take less than 2 s meanwhile, probe: writes, latency: { p50: 2s }, during: fault }
   - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
   # Broken under etcd-stale-reads and etcd-watch-gap.
   - { name: etcd stays consistent, probe: consistency, consistent: true }

@@ -1,14 +1,14 @@
 name: etcd-lossy-zone
-title: Lose packets to and from the etcd members of a zone
+title: Drop packets to and from the etcd members of a zone
 why: >-
-  A line that loses packets is worse than one that is cut: its members are neither up nor down. The others must go on as if they were
-  down, without one election after another (etcd 3.4 needs --pre-vote for that), and no write may be lost.
+  A lossy link is worse than a dead one: the members behind it are neither up nor down. The others must carry on as if they were
+  down, without repeated elections (etcd 3.4 needs --pre-vote for that), and no write may be lost.
 tags: [etcd, zone, network, gray]
 
 parameters:
-  zone: { default: any, description: the zone with the bad line }
-  lost: { default: 20%, description: how many packets are lost }
-  line-is-good-after: { default: 20s, description: how long packets are lost }
+  zone: { default: any, description: the zone with the lossy link }
+  lost: { default: 20%, description: the share of packets that are dropped }
+  line-is-good-after: { default: 20s, description: how long packets are dropped }
   whole-again-within: { default: 1m, description: how long the members may take to catch up }
 
 probes:

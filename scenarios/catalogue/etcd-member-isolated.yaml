@@ -1,13 +1,13 @@
 name: etcd-member-isolated
-title: Isolate one etcd member by its security groups
+title: Isolate one etcd member with a security group
 why: >-
-  A wrong security group is the most frequent cut of a network, and a quiet one: connections that are open stay open, and
-  new ones are refused. Clients must hardly notice, and the member must be whole once its groups are back.
+  A wrong security group is the most common way to cut a network, and an easy one to miss: open connections stay open, and only
+  new ones fail. Clients should barely notice, and the member must recover once its groups are restored.
 tags: [etcd, network]
 
 parameters:
   groups-are-back-after: { default: 10s, description: how long the member is isolated }
-  whole-again-within: { default: 2m, description: how long the member may take to be whole again }
+  whole-again-within: { default: 2m, description: how long the member may take to recover }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }
@@ -28,8 +28,8 @@ slos:
   - { name: no machine is replaced, probe: groups, always: true }
   - { name: every member takes new connections again, probe: doors, recoversWithin: $whole-again-within }
   - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
-  # Broken under etcd-stale-reads, etcd-watch-gap and, where volumes come back, etcd-lost-write.
-  - { name: etcd tells no lie, probe: lies, consistent: true }
+  # Broken under etcd-stale-reads, etcd-watch-gap and, if volumes are reattached, etcd-lost-write.
+  - { name: etcd stays consistent, formerly: etcd tells no lie, probe: lies, consistent: true }
 
 abort:
   - { probe: writes, badFor: 60s }

@@ -1,12 +1,12 @@
 name: etcd-member-loss
-title: Lose one etcd member that follows
+title: Lose one etcd follower
 why: >-
-  The smallest failure there is, and the most frequent: one machine dies. A client that fails over must hardly notice,
-  and the machine must be replaced by itself and find its data again.
+  The smallest and most common failure: one machine dies. A client that fails over should barely notice, and the machine must be
+  replaced automatically and get its data back.
 tags: [etcd]
 
 parameters:
-  whole-again-within: { default: 5m, description: how long the group and the member may take to be whole again }
+  whole-again-within: { default: 5m, description: how long the group and the member may take to recover }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }
@@ -27,10 +27,10 @@ slos:
   - name: failed writes spend at most 2 % of the month's error budget
     probe: writes
     errorBudget: { slo: 99.95%, window: 30d, spend: 2% }
-  - { name: every group is whole again, probe: groups, recoversWithin: $whole-again-within }
+  - { name: every group is back at full capacity, formerly: every group is whole again, probe: groups, recoversWithin: $whole-again-within }
   - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
-  # Broken under etcd-stale-reads, etcd-watch-gap and, where volumes come back, etcd-lost-write.
-  - { name: etcd tells no lie, probe: lies, consistent: true }
+  # Broken under etcd-stale-reads, etcd-watch-gap and, if volumes are reattached, etcd-lost-write.
+  - { name: etcd stays consistent, formerly: etcd tells no lie, probe: lies, consistent: true }
 
 abort:
   - { probe: writes, badFor: 60s }
@@ -39,4 +39,4 @@ limits: { zones: 1, instances: 1, etcdMembersDown: 1, quorumLoss: refuse }
 recovery: { timeout: 10m, stableFor: 3s }
 
 failsWhen:
-  - { sabotage: no-replacement, slo: every group is whole again, because: We currently do not have sufficient }
+  - { sabotage: no-replacement, slo: every group is back at full capacity, because: We currently do not have sufficient }

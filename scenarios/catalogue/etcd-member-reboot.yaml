@@ -1,8 +1,8 @@
 name: etcd-member-reboot
-title: Reboot the machine of an etcd member
+title: Reboot an etcd member's machine
 why: >-
-  Every update of the kernel ends in a reboot. The machine keeps its disk and its address, so that nothing has to be replaced:
-  clients must hardly notice, and the member must come up again by itself, with its data.
+  Every kernel update ends in a reboot. The machine keeps its disk and its address, so nothing needs replacing. Clients should
+  barely notice, and the member must come back on its own, with its data.
 tags: [etcd, maintenance]
 
 parameters:

@@ -1,12 +1,12 @@
 name: etcd-one-way-partition
-title: Let the etcd leader speak, but not hear
+title: Let the etcd leader send but not receive
 why: >-
-  A faulty cable, switch or firewall rule may lose packets in one direction only. The others still hear from the leader, and
-  nothing comes back: it must notice that by itself and step down, and must not answer reads from its own memory meanwhile.
+  A faulty cable, switch or firewall rule can drop packets in one direction only. The others still hear from the leader, but it
+  gets no replies. It must notice and step down, and must not serve stale reads in the meantime.
 tags: [etcd, leader, network, gray]
 
 parameters:
-  hears-again-after: { default: 15s, description: how long nothing arrives at the leader }
+  hears-again-after: { default: 15s, description: how long the leader receives nothing }
   whole-again-within: { default: 1m, description: how long the member may take to catch up }
 
 probes:

@@ -1,17 +1,18 @@
 name: etcd-power-cut
-title: Cut the power of the machine that hosts the etcd leader
+title: Cut the power to the etcd leader's machine
 why: >-
-  No API can do to a machine in a rack what a tripped fuse does: nothing is flushed, and nobody is told. A command of your own
-  can, through the board that controls its power. Writes must go on within seconds, and the member must come up with its data.
+  No API can do to a machine in a rack what a tripped fuse does: nothing is flushed, and its peers get no warning. A command of
+  your own can, through the machine's power controller. Writes must resume within seconds, and the member must come back with its
+  data.
 tags: [etcd, leader, hosts]
-# A lab's machines have no power supply. The environment file names the command, such as
+# A lab's machines have no power supply. The environment file defines the command, for example
 #   commands: { power-off: { run: [./power.sh, off, $names], undo: [./power.sh, on, $names], inForce: [./power.sh, is-off, $names] } }
 lab: none
 
 parameters:
-  command: { default: power-off, description: its name in the environment file }
+  command: { default: power-off, description: the command's name in the environment file }
   on-again-after: { default: 30s, description: how long the machine is without power }
-  whole-again-within: { default: 5m, description: how long it may take to boot and to catch up }
+  whole-again-within: { default: 5m, description: how long it may take to boot and catch up }
 
 probes:
   writes: { kind: etcd-write, every: 20ms, timeout: 1s }

@@ -1,13 +1,13 @@
 name: etcd-quorum-loss
-title: Lose five of nine etcd members at once, and quorum with them
+title: 'Lose quorum: five of nine etcd members at once'
 why: >-
-  The fourth requirement for etcd: a failed cluster recovers fully automatically. The groups start new machines, these find
-  the volumes of the lost ones, and the cluster is back by itself, with every write that it had ever acknowledged.
+  A failed etcd cluster must recover fully automatically. The groups launch new machines, which attach the volumes of the lost
+  ones, and the cluster comes back on its own with every write it ever acknowledged.
 tags: [etcd, quorum]
 
 parameters:
   back-within: { default: 5m, description: how long writes may be down }
-  whole-again-within: { default: 5m, description: how long the groups and the members may take to be whole again }
+  whole-again-within: { default: 5m, description: how long the groups and the members may take to recover }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 1s }
@@ -25,17 +25,17 @@ faults:
   - { id: majority, kind: instance-terminate, at: 0s, select: { role: etcd, pick: majority } }
 
 slos:
-  # Broken under no-replacement, no-volume and data-lost: four of nine can't elect a leader.
-  - { name: quorum is back by itself, probe: quorum, recoversWithin: $back-within }
-  - { name: writes are back by themselves, probe: writes, longestOutage: $back-within }
-  # Inconclusive under data-lost: members refuse their empty disks, and without a majority nobody can be asked.
+  # Broken under no-replacement, no-volume and data-lost: four of nine members can't elect a leader.
+  - { name: quorum recovers on its own, formerly: quorum is back by itself, probe: quorum, recoversWithin: $back-within }
+  - { name: writes recover on their own, formerly: writes are back by themselves, probe: writes, longestOutage: $back-within }
+  # Inconclusive under data-lost: members won't start on empty disks, and nothing can be read without a majority.
   - { name: no acknowledged write is missing, probe: ledger, recoversWithin: $whole-again-within }
   - { name: all members hold the same data, probe: data, recoversWithin: $whole-again-within }
-  - { name: every group is whole again, probe: groups, recoversWithin: $whole-again-within }
+  - { name: every group is back at full capacity, formerly: every group is whole again, probe: groups, recoversWithin: $whole-again-within }
   - { name: every disk is attached again, probe: disks, recoversWithin: $whole-again-within }
   - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
-  # Broken under etcd-stale-reads, etcd-watch-gap and, where volumes come back, etcd-lost-write.
-  - { name: etcd tells no lie, probe: lies, consistent: true }
+  # Broken under etcd-stale-reads, etcd-watch-gap and, if volumes are reattached, etcd-lost-write.
+  - { name: etcd stays consistent, formerly: etcd tells no lie, probe: lies, consistent: true }
 
 abort:
   - { probe: writes, badFor: 8m }
@@ -44,4 +44,4 @@ limits: { zones: 2, instances: 5, etcdMembersDown: 5, quorumLoss: expected }
 recovery: { timeout: 10m, stableFor: 3s }
 
 failsWhen:
-  - { sabotage: no-volume, slo: writes are back by themselves, because: not attached }
+  - { sabotage: no-volume, slo: writes recover on their own, because: not attached }

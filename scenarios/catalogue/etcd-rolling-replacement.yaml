@@ -1,8 +1,8 @@
 name: etcd-rolling-replacement
-title: Replace all nine etcd members, one after another
+title: Replace all nine etcd members, one at a time
 why: >-
-  New images and certificates come this way, often: every machine is ended in order, and the next only when the last is whole.
-  The cluster must carry its load all the time, and hold all its data when every machine is another one.
+  This is how new images and certificates are rolled out: each machine is shut down cleanly, and the next only once the previous
+  one has recovered. The cluster must carry its load throughout, and still have all its data when every machine has been replaced.
 tags: [etcd, maintenance]
 
 parameters:
@@ -24,22 +24,22 @@ faults:
 
 slos:
   - { name: quorum is never lost, probe: quorum, always: true }
-  - { name: writes are never away for 10 s, probe: writes, longestOutage: 10s }
-  - { name: no group is incomplete for longer, probe: groups, longestOutage: $each-within }
-  # Broken under no-volume and data-lost: the first finds no disk, or an empty one.
-  - { name: no member is away for longer, probe: members, longestOutage: $each-within }
-  # Held under data-lost as well: eight members have every entry, and the drill goes no further while the ninth is down.
+  - { name: writes are never down for 10 s, formerly: writes are never away for 10 s, probe: writes, longestOutage: 10s }
+  - { name: no group is below capacity for long, formerly: no group is incomplete for longer, probe: groups, longestOutage: $each-within }
+  # Broken under no-volume and data-lost: the first replacement finds no disk, or an empty one.
+  - { name: no member is down for long, formerly: no member is away for longer, probe: members, longestOutage: $each-within }
+  # Holds even under data-lost: eight members have every entry, and the drill stops while the ninth is down.
   - { name: no acknowledged write is missing, probe: ledger, recoversWithin: 10m }
   - { name: all members hold the same data, probe: data, recoversWithin: 10m }
-  # Broken under etcd-stale-reads, etcd-watch-gap and, where volumes come back, etcd-lost-write.
-  - { name: etcd tells no lie, probe: lies, consistent: true }
+  # Broken under etcd-stale-reads, etcd-watch-gap and, if volumes are reattached, etcd-lost-write.
+  - { name: etcd stays consistent, formerly: etcd tells no lie, probe: lies, consistent: true }
 
 abort:
   - { probe: writes, badFor: 60s }
 
-# One at a time, yet every machine, and so every zone, loses what it had.
+# One at a time, but in the end every machine and every zone is hit.
 limits: { zones: 3, instances: 9, etcdMembersDown: 1, quorumLoss: refuse }
 recovery: { timeout: 10m, stableFor: 1s }
 
 failsWhen:
-  - { sabotage: no-replacement, slo: no group is incomplete for longer, because: We currently do not have sufficient }
+  - { sabotage: no-replacement, slo: no group is below capacity for long, because: We currently do not have sufficient }

@@ -1,13 +1,13 @@
 name: etcd-total-loss
 title: Lose all nine etcd members at once
 why: >-
-  Nothing but the volumes is left. The fourth requirement for etcd holds all the same: the groups start nine machines, each
-  finds its volume, and the cluster is back by itself, with every write that it had ever acknowledged.
+  Only the volumes are left, and the cluster must still recover fully automatically. The groups launch nine machines, each
+  attaches its volume, and the cluster comes back on its own with every write it ever acknowledged.
 tags: [etcd, quorum]
 
 parameters:
   back-within: { default: 5m, description: how long writes may be down }
-  whole-again-within: { default: 5m, description: how long the groups and the members may take to be whole again }
+  whole-again-within: { default: 5m, description: how long the groups and the members may take to recover }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 1s }
@@ -25,17 +25,17 @@ faults:
   - { id: all, kind: instance-terminate, at: 0s, select: { role: etcd, pick: all } }
 
 slos:
-  # Broken under no-replacement and no-volume: nobody is left to elect a leader.
-  - { name: quorum is back by itself, probe: quorum, recoversWithin: $back-within }
-  - { name: writes are back by themselves, probe: writes, longestOutage: $back-within }
-  # Broken under data-lost: nobody has what was written.
+  # Broken under no-replacement and no-volume: no member is left to elect a leader.
+  - { name: quorum recovers on its own, formerly: quorum is back by itself, probe: quorum, recoversWithin: $back-within }
+  - { name: writes recover on their own, formerly: writes are back by themselves, probe: writes, longestOutage: $back-within }
+  # Broken under data-lost: no member has the data.
   - { name: no acknowledged write is missing, probe: ledger, recoversWithin: $whole-again-within }
   - { name: all members hold the same data, probe: data, recoversWithin: $whole-again-within }
-  - { name: every group is whole again, probe: groups, recoversWithin: $whole-again-within }
+  - { name: every group is back at full capacity, formerly: every group is whole again, probe: groups, recoversWithin: $whole-again-within }
   - { name: every disk is attached again, probe: disks, recoversWithin: $whole-again-within }
   - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
-  # Broken under etcd-stale-reads, etcd-watch-gap and, where volumes come back, etcd-lost-write.
-  - { name: etcd tells no lie, probe: lies, consistent: true }
+  # Broken under etcd-stale-reads, etcd-watch-gap and, if volumes are reattached, etcd-lost-write.
+  - { name: etcd stays consistent, formerly: etcd tells no lie, probe: lies, consistent: true }
 
 abort:
   - { probe: writes, badFor: 8m }

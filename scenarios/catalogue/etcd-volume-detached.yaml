@@ -1,13 +1,13 @@
 name: etcd-volume-detached
-title: Take the disk from under a running etcd member
+title: Detach the disk of a running etcd member
 why: >-
-  A member that can't write any more must not take the cluster with it. Once the disk is attached again, the member must be
-  whole by itself, with its data.
+  A member that can no longer write must not take the cluster down with it. Once the disk is attached again, the member must
+  recover on its own, with its data.
 tags: [etcd, disk]
 
 parameters:
   disk-is-back-after: { default: 10s, description: how long the volume is detached }
-  whole-again-within: { default: 5m, description: how long the member may take to be whole again }
+  whole-again-within: { default: 5m, description: how long the member may take to recover }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }
@@ -29,8 +29,8 @@ slos:
   # Broken under no-volume and volume-stays-detached.
   - { name: every disk is attached again, probe: disks, recoversWithin: $whole-again-within }
   - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
-  # Broken under etcd-stale-reads, etcd-watch-gap and, where volumes come back, etcd-lost-write.
-  - { name: etcd tells no lie, probe: lies, consistent: true }
+  # Broken under etcd-stale-reads, etcd-watch-gap and, if volumes are reattached, etcd-lost-write.
+  - { name: etcd stays consistent, formerly: etcd tells no lie, probe: lies, consistent: true }
 
 abort:
   - { probe: writes, badFor: 60s }

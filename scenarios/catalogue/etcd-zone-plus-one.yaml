@@ -1,16 +1,16 @@
 name: etcd-zone-plus-one
 title: Lose a whole zone and one more etcd member
 why: >-
-  The first requirement for etcd: a zone may fail while another machine is down for maintenance. Five of nine members
-  stay, which is exactly a majority. Writes must go on, and every lost member must come back by itself, with its data.
+  A zone can fail while another machine is down for maintenance. That leaves five of nine members, a bare majority. Writes must
+  continue, and every lost member must come back on its own, with its data.
 tags: [etcd, zone]
 
 parameters:
   zone: { default: any, description: the zone to lose }
-  whole-again-within: { default: 5m, description: how long the groups and the members may take to be whole again }
+  whole-again-within: { default: 5m, description: how long the groups and the members may take to recover }
 
 probes:
-  # The five that stay may have to elect a leader, and all five have to agree: that takes a few rounds at times.
+  # The remaining five may need an election in which all five agree, and that can take a few rounds.
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }
   writes: { kind: etcd-write, every: 20ms, timeout: 1s }
   members: { kind: etcd-members, every: 250ms, timeout: 1s }
@@ -29,10 +29,10 @@ slos:
   - name: failed writes spend at most 2 % of the month's error budget
     probe: writes
     errorBudget: { slo: 99.95%, window: 30d, spend: 2% }
-  - { name: every group is whole again, probe: groups, recoversWithin: $whole-again-within }
+  - { name: every group is back at full capacity, formerly: every group is whole again, probe: groups, recoversWithin: $whole-again-within }
   - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
-  # Broken under etcd-stale-reads, etcd-watch-gap and, where volumes come back, etcd-lost-write.
-  - { name: etcd tells no lie, probe: lies, consistent: true }
+  # Broken under etcd-stale-reads, etcd-watch-gap and, if volumes are reattached, etcd-lost-write.
+  - { name: etcd stays consistent, formerly: etcd tells no lie, probe: lies, consistent: true }
 
 abort:
   - { probe: writes, badFor: 60s }
@@ -41,5 +41,5 @@ limits: { zones: 1, instances: 4, etcdMembersDown: 4, quorumLoss: refuse }
 recovery: { timeout: 10m, stableFor: 3s }
 
 failsWhen:
-  - { sabotage: no-replacement, slo: every group is whole again, because: We currently do not have sufficient }
+  - { sabotage: no-replacement, slo: every group is back at full capacity, because: We currently do not have sufficient }
   - { sabotage: no-volume, slo: every member is back and caught up, because: not attached }

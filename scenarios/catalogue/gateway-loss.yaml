@@ -1,20 +1,20 @@
 name: gateway-loss
-title: Lose a pod of the gateway
+title: Lose a gateway pod
 why: >-
-  Every customer comes through the gateway. One of its pods goes from one moment to the next; the others must take its part
-  at once.
+  Every customer comes in through the gateway. When one of its pods dies without warning, the others must take over its share at
+  once.
 tags: [kubernetes, mesh]
 lab: specimen
 
 parameters:
-  namespace: { default: bank, description: where the gateway is }
-  workload: { default: deployment/api-gateway, description: whose pod is killed }
-  url: { default: 'http://api-gateway/accounts/acc_1', description: 'what is asked for, through every node' }
-  longest-outage: { default: 1s, description: how long no request may get through }
+  namespace: { default: bank, description: the gateway's namespace }
+  workload: { default: deployment/api-gateway, description: the workload whose pod is killed }
+  url: { default: 'http://api-gateway/accounts/acc_1', description: 'the URL to request, through every node' }
+  longest-outage: { default: 1s, description: how long all requests may fail }
   ready-again-within: { default: 2m, description: how long the replacement may take to be ready }
 
 probes:
-  # Two requests a node in each 250 ms: one that the harness could not send leaves something known.
+  # Two requests per node every 250 ms, so that one unsent request doesn't leave a gap in the data.
   requests: { kind: http, url: $url, via: node-local, rate: 48/s, every: 250ms, timeout: 5s }
   pods: { kind: pods-ready, every: 250ms, timeout: 2s, select: { namespace: $namespace, owner: $workload } }
 
@@ -30,7 +30,7 @@ slos:
 abort:
   - { probe: requests, badFor: 60s }
 
-# Also the only one: how that ends is what this drill is about.
+# Even if it is the only pod: that is the case this drill is meant to catch.
 limits: { zones: 0, instances: 0, etcdMembersDown: 1, pods: 1, podsOfWorkload: all }
 recovery: { timeout: 5m, stableFor: 8s }
 

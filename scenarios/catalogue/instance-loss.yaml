@@ -1,12 +1,12 @@
 name: instance-loss
 title: Lose one machine of a group
 why: >-
-  Machines die without notice. Their Auto Scaling Group must notice it and start another one, with nobody's help.
+  Machines die without warning. Their Auto Scaling Group must notice and launch a replacement without anyone's help.
 tags: [aws, capacity]
 
 parameters:
   auto-scaling-group: { default: '*', description: 'the Auto Scaling Group that loses a machine; * for any' }
-  whole-again-within: { default: 10m, description: how long the group may take to have all its machines again }
+  whole-again-within: { default: 10m, description: how long the group may take to get back to full capacity }
 
 probes:
   groups: { kind: asg-capacity, every: 1s, timeout: 5s, select: { names: [$auto-scaling-group] } }
@@ -22,7 +22,7 @@ slos:
 abort:
   - { probe: groups, badFor: 14m }
 
-# It may be the only one of its zone.
+# It may be the only machine in its zone.
 limits: { zones: 1, instances: 1, etcdMembersDown: 1, quorumLoss: refuse }
 recovery: { timeout: 15m, stableFor: 3s }
 

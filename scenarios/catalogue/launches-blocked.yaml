@@ -1,13 +1,13 @@
 name: launches-blocked
 title: Lose one etcd member while launches fail
 why: >-
-  A zone can be out of capacity at the very moment it is needed. The group must go on trying, and the member must be back by
-  itself once a launch succeeds; until then eight of nine carry the load.
+  A zone can run out of capacity just when you need it. The group must keep trying, and the member must come back on its own once
+  a launch succeeds. Until then, eight of nine members carry the load.
 tags: [etcd, capacity]
 
 parameters:
   launches-work-after: { default: 15s, description: how long every launch fails }
-  whole-again-within: { default: 5m, description: how long the group and the member may take to be whole again }
+  whole-again-within: { default: 5m, description: how long the group and the member may take to recover }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }
@@ -24,7 +24,7 @@ faults:
 slos:
   - { name: quorum is never lost, probe: quorum, always: true }
   - { name: writes are back within 5 s, probe: writes, longestOutage: 5s }
-  - { name: every group is whole again, probe: groups, recoversWithin: $whole-again-within }
+  - { name: every group is back at full capacity, formerly: every group is whole again, probe: groups, recoversWithin: $whole-again-within }
   # Broken under no-volume.
   - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }
 
@@ -35,4 +35,4 @@ limits: { zones: 1, instances: 1, etcdMembersDown: 1, quorumLoss: refuse }
 recovery: { timeout: 10m, stableFor: 3s }
 
 failsWhen:
-  - { sabotage: no-replacement, slo: every group is whole again, because: We currently do not have sufficient }
+  - { sabotage: no-replacement, slo: every group is back at full capacity, because: We currently do not have sufficient }

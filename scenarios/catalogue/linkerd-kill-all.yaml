@@ -1,17 +1,17 @@
 name: linkerd-kill-all
 title: Kill linkerd on all nodes at once
 why: >-
-  Nothing reaches anything while no node has its linkerd. It must be over as soon as the daemons are back, and all of them must
-  find their services again by themselves.
+  While no node has a linkerd, no service can reach another. The outage must end as soon as the daemons are back, and each of them
+  must rediscover its services on its own.
 tags: [kubernetes, mesh]
 lab: specimen
 
 parameters:
-  namespace: { default: mesh, description: where linkerd is }
-  daemon: { default: daemonset/linkerd, description: the DaemonSet of linkerd }
-  url: { default: 'http://api-gateway/accounts/acc_1', description: what is asked for }
-  served-again-within: { default: 60s, description: how long nothing may get through }
-  ready-again-within: { default: 2m, description: how long the new ones may take to be ready }
+  namespace: { default: mesh, description: linkerd's namespace }
+  daemon: { default: daemonset/linkerd, description: linkerd's DaemonSet }
+  url: { default: 'http://api-gateway/accounts/acc_1', description: the URL to request }
+  served-again-within: { default: 60s, description: how long all requests may fail }
+  ready-again-within: { default: 2m, description: how long the new linkerds may take to be ready }
 
 probes:
   requests: { kind: http, url: $url, via: node-local, rate: 30/s, every: 250ms, timeout: 5s }

@@ -1,17 +1,17 @@
 name: linkerd-rolling-restart
-title: Restart linkerd on one node after the other
+title: Restart linkerd one node at a time
 why: >-
-  What an upgrade of the mesh does. Each node is without its linkerd for a moment, in turn; the next goes only once the one
-  before is back, and a customer must not notice.
+  This is what a mesh upgrade does. Each node in turn is briefly without its linkerd, and the next is restarted only once the
+  previous one is back. Customers must not notice.
 tags: [kubernetes, mesh]
 lab: specimen
 
 parameters:
-  namespace: { default: mesh, description: where linkerd is }
-  daemon: { default: daemonset/linkerd, description: the DaemonSet of linkerd }
-  url: { default: 'http://api-gateway/accounts/acc_1', description: what is asked for }
+  namespace: { default: mesh, description: linkerd's namespace }
+  daemon: { default: daemonset/linkerd, description: linkerd's DaemonSet }
+  url: { default: 'http://api-gateway/accounts/acc_1', description: the URL to request }
   served-again-within: { default: 30s, description: how long a node may be without its linkerd }
-  ready-again-within: { default: 5m, description: how long it may take until all are new and ready }
+  ready-again-within: { default: 5m, description: how long it may take until all are replaced and ready }
 
 probes:
   requests: { kind: http, url: $url, via: node-local, rate: 30/s, every: 250ms, timeout: 5s }
@@ -23,7 +23,7 @@ faults:
   - { id: linkerd, kind: daemon-kill, at: 0s, rolling: true, select: { namespace: $namespace, owner: $daemon } }
 
 slos:
-  - { name: no node is without for long, probe: requests, longestOutage: $served-again-within }
+  - { name: no node is without linkerd for long, formerly: no node is without for long, probe: requests, longestOutage: $served-again-within }
   - { name: every linkerd is new and ready, probe: daemons, recoversWithin: $ready-again-within }
 
 abort:

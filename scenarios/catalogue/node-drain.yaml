@@ -1,15 +1,15 @@
 name: node-drain
-title: Empty a node, as for maintenance
+title: Drain a node for maintenance
 why: >-
-  Nodes are replaced all the time: one is cordoned and its pods are evicted, as far as the disruption budgets let it. The
-  service must not notice, and its pods must come up elsewhere.
+  Nodes are replaced all the time: one is cordoned and its pods are evicted, as far as disruption budgets allow. The service must
+  stay up, and its pods must start elsewhere.
 tags: [kubernetes, node]
 
 parameters:
-  namespace: { default: shop, description: where the service is }
+  namespace: { default: shop, description: the service's namespace }
   workload: { default: deployment/web, description: a workload that has pods on many nodes }
   service: { default: web, description: the Service whose addresses are counted }
-  addresses: { default: 4, description: how many ready addresses the disruption budget leaves }
+  addresses: { default: 4, description: how many ready addresses the disruption budget guarantees }
   whole-again-within: { default: 2m, description: how long the pods may take to be ready elsewhere }
 
 probes:
@@ -27,7 +27,7 @@ slos:
   - { name: the disruption budget is kept, probe: served, always: true }
   - { name: every pod is ready again, probe: pods, recoversWithin: $whole-again-within }
   - { name: all replicas are available, formerly: the workload has all that it wants, probe: workload, recoversWithin: $whole-again-within }
-  # Broken under stuck-terminating: a finalizer that nobody removes keeps it there.
+  # Broken under stuck-terminating: a finalizer that is never removed keeps the pod around.
   - { name: evicted pods have ended, formerly: what was evicted is gone, probe: gone, recoversWithin: $whole-again-within }
 
 abort:

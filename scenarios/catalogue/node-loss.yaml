@@ -1,14 +1,14 @@
 name: node-loss
 title: Lose a node and all pods on it
 why: >-
-  A machine dies and tells nobody. Its node must be found out, its pods must come up on other nodes, and its group must bring
-  another machine that joins the cluster.
+  A machine dies without warning. Kubernetes must notice that the node is gone and start its pods on other nodes, and the group
+  must launch a new machine that joins the cluster.
 tags: [kubernetes, node]
 
 parameters:
-  namespace: { default: shop, description: where the service is }
+  namespace: { default: shop, description: the service's namespace }
   workload: { default: deployment/web, description: a workload that has pods on many nodes }
-  whole-again-within: { default: 5m, description: how long pods and nodes may take to be whole again }
+  whole-again-within: { default: 5m, description: how long pods and nodes may take to recover }
 
 probes:
   api: { kind: kube-api, every: 250ms, timeout: 2s }
@@ -22,7 +22,7 @@ faults:
   - { id: node, kind: node-loss, at: 0s, select: { pick: 1 } }
 
 slos:
-  - { name: the API is never away for long, probe: api, longestOutage: 10s }
+  - { name: the API is never down for long, formerly: the API is never away for long, probe: api, longestOutage: 10s }
   # Broken under no-reschedule.
   - { name: every pod is ready again, probe: pods, recoversWithin: $whole-again-within }
   - { name: all replicas are available, formerly: the workload has all that it wants, probe: workload, recoversWithin: $whole-again-within }

@@ -1,23 +1,23 @@
 name: outage-2017-10-27
 title: The outage of 27 October 2017, step by step
 why: >-
-  A service was scaled to zero, so that its Endpoints had no addresses. The linkerds no longer heard of changes, and after a
-  deployment of the payment service sent payments to addresses that were gone. Restarting all linkerds was to help, but that
-  version could not read an empty Endpoints object: none started, and nothing worked for 81 minutes. Each step is harmless on
-  a sound platform.
+  A service was scaled to zero, which left its Endpoints without addresses. The linkerds stopped receiving updates, so after the
+  payment service was deployed they sent payments to addresses that no longer existed. Restarting all linkerds was meant to fix
+  that, but that version could not read an empty Endpoints object: none of them started, and nothing worked for 81 minutes. On a
+  sound platform, each step is harmless.
 tags: [kubernetes, mesh]
 lab: specimen
 
 parameters:
-  namespace: { default: bank, description: where the services are }
+  namespace: { default: bank, description: the services' namespace }
   empty: { default: deployment/pots, description: the service that is scaled to zero }
-  deployed: { default: deployment/payments, description: the service that is deployed anew }
-  mesh: { default: mesh, description: where linkerd is }
-  daemon: { default: daemonset/linkerd, description: the DaemonSet of linkerd }
-  payments: { default: 'http://api-gateway/payments', description: where a payment is posted to }
-  payment: { default: '{"account":"acc_1","to":"acc_2","amountPence":1}', description: what is posted }
-  customers: { default: 'http://api-gateway/accounts/acc_1', description: a request that has nothing to do with it }
-  served-again-within: { default: 60s, description: how long nothing may get through while linkerd is restarted }
+  deployed: { default: deployment/payments, description: the service that is redeployed }
+  mesh: { default: mesh, description: linkerd's namespace }
+  daemon: { default: daemonset/linkerd, description: linkerd's DaemonSet }
+  payments: { default: 'http://api-gateway/payments', description: the URL that payments are posted to }
+  payment: { default: '{"account":"acc_1","to":"acc_2","amountPence":1}', description: the body of a payment }
+  customers: { default: 'http://api-gateway/accounts/acc_1', description: an unrelated request }
+  served-again-within: { default: 60s, description: how long all requests may fail while linkerd restarts }
   ready-again-within: { default: 2m, description: how long the new linkerds may take to be ready }
 
 probes:
@@ -31,15 +31,15 @@ baseline: { for: 3s, within: 2m }
 faults:
   # The day before: a new service has problems, and is scaled to zero.
   - { id: empty, kind: deployment-scale, at: 0s, for: 70s, to: 0, select: { namespace: $namespace, owner: $empty } }
-  # A routine deployment: all its pods have new addresses.
+  # A routine deployment: all its pods get new addresses.
   - { id: deploy, kind: rollout-restart, at: 5s, select: { namespace: $namespace, owner: $deployed } }
-  # To refresh what they know.
+  # The attempted fix: make the linkerds reload their endpoints.
   - { id: restart, kind: daemon-kill, at: 40s, select: { namespace: $mesh, owner: $daemon } }
 
 slos:
-  # Broken under mesh-stale-endpoints: payments go to addresses that are gone, which is more than half of the whole. That all
-  # linkerds are restarted at once, as it was done then, takes its part as well: some ten seconds of seventy.
-  - { name: payments go on while they are deployed, probe: payments, availability: 65% }
+  # Broken under mesh-stale-endpoints: payments go to dead addresses for more than half of the drill. The limit is low because
+  # restarting all linkerds at once, as was done then, costs about ten seconds out of seventy on any platform.
+  - { name: payments succeed during the deployment, formerly: payments go on while they are deployed, probe: payments, availability: 65% }
   # Broken under mesh-crash-on-empty-endpoints: no linkerd starts.
   - { name: everything gets through again after the restart, probe: customers, recoversWithin: $served-again-within, from: restart }
   - { name: every linkerd is ready again, probe: daemons, recoversWithin: $ready-again-within, from: restart }
@@ -52,6 +52,6 @@ limits: { zones: 0, instances: 0, etcdMembersDown: 1, podsOfWorkload: all }
 recovery: { timeout: 5m, stableFor: 3s }
 
 failsWhen:
-  - { sabotage: [mesh-stale-endpoints, mesh-crash-on-empty-endpoints], slo: payments go on while they are deployed }
+  - { sabotage: [mesh-stale-endpoints, mesh-crash-on-empty-endpoints], slo: payments succeed during the deployment }
   - { sabotage: [mesh-stale-endpoints, mesh-crash-on-empty-endpoints], slo: everything gets through again after the restart }
   - { sabotage: [mesh-stale-endpoints, mesh-crash-on-empty-endpoints], slo: every linkerd is ready again }

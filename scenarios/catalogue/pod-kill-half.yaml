@@ -1,13 +1,13 @@
 name: pod-kill-half
-title: Kill half of the pods of a service at once
+title: Kill half of a service's pods at once
 why: >-
-  Half of a service may go in one moment, with a bad node group or a bad rollout. The other half must go on serving, and the
-  workload must be whole again by itself.
+  A bad node group or a bad rollout can take out half of a service at once. The other half must keep serving, and the workload
+  must recover on its own.
 tags: [kubernetes, pod]
 
 parameters:
-  namespace: { default: shop, description: where the service is }
-  workload: { default: deployment/web, description: whose pods are killed }
+  namespace: { default: shop, description: the service's namespace }
+  workload: { default: deployment/web, description: the workload whose pods are killed }
   service: { default: web, description: the Service whose addresses are counted }
   whole-again-within: { default: 2m, description: how long the replacements may take to be ready }
 

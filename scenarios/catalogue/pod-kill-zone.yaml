@@ -1,14 +1,14 @@
 name: pod-kill-zone
 title: Kill all pods of a service in one zone
 why: >-
-  What the loss of a zone takes from one service, without losing the zone: nothing else is hit. Pods in the other zones must go
-  on serving, and the workload must be whole again by itself.
+  This does to one service what losing a zone would, and touches nothing else. Pods in the other zones must keep serving, and the
+  workload must recover on its own.
 tags: [kubernetes, pod, zone]
 
 parameters:
   zone: { default: any, description: the zone whose pods are killed }
-  namespace: { default: shop, description: where the service is }
-  workload: { default: deployment/web, description: whose pods are killed }
+  namespace: { default: shop, description: the service's namespace }
+  workload: { default: deployment/web, description: the workload whose pods are killed }
   service: { default: web, description: the Service whose addresses are counted }
   whole-again-within: { default: 2m, description: how long the replacements may take to be ready }
 
@@ -23,7 +23,7 @@ faults:
   - { id: pods, kind: pod-kill, at: 0s, graceSeconds: 0, select: { namespace: $namespace, owner: $workload, zone: $zone } }
 
 slos:
-  # Broken where all pods are in that zone: firedrill forecast names such services, and proves it by this.
+  # Broken if all pods are in that zone. firedrill forecast finds such services, and suggests this drill to confirm it.
   - { name: the service always has an address, probe: served, always: true }
   - { name: every pod is ready again, probe: pods, recoversWithin: $whole-again-within }
   - { name: all replicas are available, formerly: the workload has all that it wants, probe: workload, recoversWithin: $whole-again-within }

@@ -1,13 +1,13 @@
 name: pod-kill
 title: Kill one pod of a service
 why: >-
-  The smallest failure of a service there is: a pod is gone from one moment to the next. The others must go on serving, and
-  its workload must make another one that takes requests.
+  The smallest failure a service can have: one pod dies without warning. The others must keep serving, and the workload must start
+  a replacement that takes requests.
 tags: [kubernetes, pod]
 
 parameters:
-  namespace: { default: shop, description: where the service is }
-  workload: { default: deployment/web, description: whose pod is killed }
+  namespace: { default: shop, description: the service's namespace }
+  workload: { default: deployment/web, description: the workload whose pod is killed }
   service: { default: web, description: the Service whose addresses are counted }
   whole-again-within: { default: 2m, description: how long the replacement may take to be ready }
 
@@ -24,11 +24,11 @@ faults:
 
 slos:
   - { name: the service always has an address, probe: served, always: true }
-  # Broken under no-reschedule (the replacement stays Pending) and slow-start; only what replaced the killed pod counts.
+  # Broken under no-reschedule (the replacement stays Pending) and slow-start; only the killed pod's replacement counts.
   - { name: every pod is ready again, probe: pods, recoversWithin: $whole-again-within }
   - { name: all replicas are available, formerly: the workload has all that it wants, probe: workload, recoversWithin: $whole-again-within }
-  # Broken under stuck-terminating: a finalizer that nobody removes keeps it there.
-  - { name: what was killed is gone, probe: gone, recoversWithin: $whole-again-within }
+  # Broken under stuck-terminating: a finalizer that is never removed keeps the pod around.
+  - { name: killed pods have ended, formerly: what was killed is gone, probe: gone, recoversWithin: $whole-again-within }
 
 abort:
   - { probe: served, badFor: 60s }

@@ -1,20 +1,20 @@
 name: rule-under-fire
 title: Change a firewall rule while the gateway loses a pod
 why: >-
-  Rules are changed when things are going wrong already. A new one must hold just as soon while the load balancer is busy letting go of a
-  target that died, and the customers of the others must not be cut off.
+  Rules tend to be changed when things are already going wrong. A new rule must take effect just as quickly while the load
+  balancer is deregistering a dead target, and customers on the other targets must not be cut off.
 tags: [kubernetes, mesh, balancer, firewall]
 lab: specimen
 
 parameters:
-  namespace: { default: bank, description: where the gateway is }
-  workload: { default: deployment/api-gateway, description: what is behind the load balancer }
+  namespace: { default: bank, description: the gateway's namespace }
+  workload: { default: deployment/api-gateway, description: the workload behind the load balancer }
   web-acl: { default: edge, description: the web ACL that protects it }
-  target-group: { default: edge, description: in which the load balancer has its pods }
-  url: { default: 'http://api.bank.eu-west-1.i.lab.example.com/accounts/acc_1', description: what is asked for through the load balancer }
-  holds-within: { default: 10s, description: how long requests that are to be blocked may still get through }
+  target-group: { default: edge, description: the target group that its pods are in }
+  url: { default: 'http://api.bank.eu-west-1.i.lab.example.com/accounts/acc_1', description: the URL to request through the load balancer }
+  holds-within: { default: 10s, description: how long the rule may take to block requests }
   rule-lasts: { default: 25s, description: how long the rule is in place }
-  longest-outage: { default: 10s, description: how long some customers may fail }
+  longest-outage: { default: 10s, description: how long some customer requests may fail }
   whole-again-within: { default: 2m, description: how long the targets may take to be healthy again }
 
 probes:
@@ -29,7 +29,7 @@ faults:
   - { id: rule, kind: edge-rule, after: pod, for: $rule-lasts, acl: $web-acl, url: $url, select: { namespace: $namespace, owner: $workload } }
 
 slos:
-  - { name: the rule holds, probe: blocked, longestOutage: $holds-within }
+  - { name: the rule takes effect, formerly: the rule holds, probe: blocked, longestOutage: $holds-within }
   - { name: customers are not cut off, probe: customers, longestOutage: $longest-outage }
   - { name: every target is healthy again, probe: targets, recoversWithin: $whole-again-within }
 
@@ -40,4 +40,4 @@ limits: { zones: 0, instances: 0, etcdMembersDown: 1, pods: 1 }
 recovery: { timeout: 5m, stableFor: 5s }
 
 failsWhen:
-  - { sabotage: rule-lags, slo: the rule holds, because: '200, expected 403' }
+  - { sabotage: rule-lags, slo: the rule takes effect, because: '200, expected 403' }

@@ -1,15 +1,15 @@
 name: service-pod-kill-under-load
-title: Kill a pod of a service that is being asked
+title: Kill a pod of a service under load
 why: >-
-  Pods die while they are at work. What was under way is lost with them; all else must be asked of the other replicas, before
-  anybody has been told that this one is gone.
+  Pods die in the middle of their work. Requests in flight are lost with them. All others must go to the remaining replicas, even
+  before service discovery reports that the pod is gone.
 tags: [kubernetes, mesh]
 lab: specimen
 
 parameters:
-  namespace: { default: bank, description: where the service is }
-  workload: { default: deployment/accounts, description: whose pod is killed }
-  url: { default: 'http://api-gateway/accounts/acc_1', description: 'what is asked for, through every node' }
+  namespace: { default: bank, description: the service's namespace }
+  workload: { default: deployment/accounts, description: the workload whose pod is killed }
+  url: { default: 'http://api-gateway/accounts/acc_1', description: 'the URL to request, through every node' }
   ready-again-within: { default: 2m, description: how long the replacement may take to be ready }
 
 probes:
@@ -22,7 +22,7 @@ faults:
   - { id: pod, kind: pod-kill, at: 0s, graceSeconds: 0, select: { namespace: $namespace, owner: $workload, pick: 1 } }
 
 slos:
-  - { name: requests go on succeeding, probe: requests, availability: 90% }
+  - { name: requests keep succeeding, formerly: requests go on succeeding, probe: requests, availability: 90% }
   - { name: every pod is ready again, probe: pods, recoversWithin: $ready-again-within }
 
 abort:

@@ -1,16 +1,17 @@
 name: walled-machine-loss
 title: Lose a machine behind a wall
 why: >-
-  Some parts of a platform may be reached by one service only. When a machine there dies, what replaces it has to stand behind the same
-  wall, at once: a security group that somebody changed by hand, or one too many in a template, shows only then.
+  Some parts of a platform must be reachable from one service only. When a machine there dies, its replacement must be behind the
+  same wall from the start. That is when you find out about a security group that was changed by hand, or an extra one in a
+  template.
 tags: [aws, network]
 lab: specimen
 
 parameters:
-  role: { default: vault, description: what is behind the wall }
-  from: { default: worker, description: who must not reach it }
-  watched-for: { default: 30s, description: how long all is watched once it is healthy again; longer than the programs of a new machine take to listen }
-  whole-again-within: { default: 10m, description: how long the replacement may take to run }
+  role: { default: vault, description: the role behind the wall }
+  from: { default: worker, description: the role that must not reach it }
+  watched-for: { default: 30s, description: 'how long to keep watching after recovery; longer than a new machine''s programs take to start listening' }
+  whole-again-within: { default: 10m, description: how long the replacement may take to start }
 
 probes:
   wall: { kind: separated, select: { role: $from }, to: { role: $role }, ports: [22, 8200] }

@@ -1,17 +1,17 @@
 name: zone-loss-under-load
-title: Lose the worker nodes of a zone while customers are there
+title: Lose the worker nodes of a zone under load
 why: >-
-  A third of all pods is gone without a word, and connections to them stay silent. What comes through the other zones must find
-  its way around them.
+  A third of all pods vanish without warning, and connections to them hang. Requests that come in through the other zones must be
+  routed around them.
 tags: [kubernetes, mesh, zone]
 lab: specimen
 
 parameters:
   zone: { default: any, description: the zone whose nodes are lost }
-  url: { default: 'http://api-gateway/accounts/acc_1', description: what is asked for }
-  at-least: { default: 60%, description: 'how much must succeed; more where harness and platform don''t share two processors, as in a lab: what is not seen counts against it' }
-  power-is-back-after: { default: 10s, description: how long no new machine is launched }
-  whole-again-within: { default: 5m, description: how long nodes may take to be whole again }
+  url: { default: 'http://api-gateway/accounts/acc_1', description: the URL to request }
+  at-least: { default: 60%, description: 'the share of requests that must succeed. Unobserved requests count against it; raise it unless firedrill and the platform share two CPUs, as in a lab' }
+  power-is-back-after: { default: 10s, description: how long launches are suspended }
+  whole-again-within: { default: 5m, description: how long the nodes may take to recover }
 
 probes:
   elsewhere: { kind: http, url: $url, via: node-local, rate: 20/s, every: 250ms, timeout: 8s, select: { notZone: $zone } }
@@ -24,7 +24,7 @@ faults:
   - { id: nodes, kind: node-loss, after: launches, select: { zone: $zone } }
 
 slos:
-  - { name: requests of the other zones go on succeeding, probe: elsewhere, availability: $at-least }
+  - { name: requests in other zones keep succeeding, formerly: requests of the other zones go on succeeding, probe: elsewhere, availability: $at-least }
   - { name: every node is ready again, probe: nodes, recoversWithin: $whole-again-within }
 
 abort:

@@ -1,13 +1,13 @@
 name: zone-partition-with-leader
-title: Cut the zone of the etcd leader off from the others
+title: Cut off the etcd leader's zone
 why: >-
-  The leader runs, and no longer reaches a majority: it must step down, the others must elect another one, and no write that
-  was acknowledged on either side may be lost. Afterwards all must follow the new leader.
+  The leader is running but can no longer reach a majority. It must step down, the others must elect a new one, and no write
+  acknowledged on either side may be lost. Afterwards, all members must follow the new leader.
 tags: [etcd, zone, network]
 
 parameters:
   network-is-back-after: { default: 10s, description: how long the zone is cut off }
-  whole-again-within: { default: 2m, description: how long the members may take to follow one leader again }
+  whole-again-within: { default: 2m, description: how long the members may take to agree on a leader again }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }

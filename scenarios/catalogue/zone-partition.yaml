@@ -1,14 +1,14 @@
 name: zone-partition
-title: Cut a zone off from the others for a while
+title: Cut off a zone for a while
 why: >-
-  The machines of the zone run, and nobody can reach them: the others must go on as a majority, and those that were cut off
-  must find back, without a machine being replaced and without a write being lost.
+  The zone's machines are running but unreachable. The others must carry on as a majority, and the members that were cut off must
+  rejoin, with no machine replaced and no write lost.
 tags: [etcd, zone, network]
 
 parameters:
   zone: { default: any, description: the zone that is cut off }
   network-is-back-after: { default: 10s, description: how long the zone is cut off }
-  whole-again-within: { default: 2m, description: how long the members may take to follow one leader again }
+  whole-again-within: { default: 2m, description: how long the members may take to agree on a leader again }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }

@@ -1,17 +1,17 @@
 name: zone-power-loss-workers
 title: Lose all worker nodes of a zone
 why: >-
-  The power of a zone goes, and with it all nodes there. Two thirds of the nodes stay: the service must go on, its pods must
-  come up in the other zones, and the group must bring machines again.
+  A zone loses power, and all its nodes with it. Two thirds of the nodes are left. The service must stay up, its pods must start
+  in the other zones, and the group must replace the machines.
 tags: [kubernetes, node, zone]
 
 parameters:
   zone: { default: any, description: the zone whose nodes are lost }
-  namespace: { default: shop, description: where the service is }
+  namespace: { default: shop, description: the service's namespace }
   workload: { default: deployment/web, description: a workload that is spread over the zones }
   service: { default: web, description: the Service whose addresses are counted }
-  power-is-back-after: { default: 10s, description: how long no new machine is launched }
-  whole-again-within: { default: 5m, description: how long pods and nodes may take to be whole again }
+  power-is-back-after: { default: 10s, description: how long launches are suspended }
+  whole-again-within: { default: 5m, description: how long pods and nodes may take to recover }
 
 probes:
   pods: { kind: pods-ready, every: 250ms, timeout: 2s, select: { namespace: $namespace, owner: $workload } }

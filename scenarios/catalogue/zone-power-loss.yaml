@@ -1,14 +1,14 @@
 name: zone-power-loss
-title: Cut the power of a zone for a while
+title: Cut the power to a zone for a while
 why: >-
-  The machines of a zone are gone, and nothing can be started there until the power is back: a volume and a group of one are
-  bound to their zone. Quorum stays with the two other zones, and the zone comes back by itself once it can.
+  The zone's machines are gone, and nothing can be launched there until power returns: a volume and a group of one are tied to
+  their zone. The other two zones keep quorum, and the zone must come back on its own as soon as it can.
 tags: [etcd, zone]
 
 parameters:
   zone: { default: any, description: the zone that loses its power }
-  power-is-back-after: { default: 15s, description: how long nothing can be started in the zone }
-  whole-again-within: { default: 5m, description: how long the groups and the members may take to be whole again }
+  power-is-back-after: { default: 15s, description: how long nothing can be launched in the zone }
+  whole-again-within: { default: 5m, description: how long the groups and the members may take to recover }
 
 probes:
   quorum: { kind: etcd-quorum, every: 100ms, timeout: 2s, election: 10s }
@@ -26,9 +26,9 @@ faults:
 slos:
   - { name: quorum is never lost, probe: quorum, always: true }
   - { name: writes are back within 10 s, probe: writes, longestOutage: 10s }
-  # Broken under launch-stays-suspended and no-replacement: nothing is started when the power is back.
-  - { name: every machine runs again, probe: machines, recoversWithin: $whole-again-within }
-  - { name: every group is whole again, probe: groups, recoversWithin: $whole-again-within }
+  # Broken under launch-stays-suspended and no-replacement: nothing is launched when power returns.
+  - { name: every machine is running again, formerly: every machine runs again, probe: machines, recoversWithin: $whole-again-within }
+  - { name: every group is back at full capacity, formerly: every group is whole again, probe: groups, recoversWithin: $whole-again-within }
   # Broken under no-volume: machines without their disks.
   - { name: every disk is attached again, probe: disks, recoversWithin: $whole-again-within }
   - { name: every member is back and caught up, probe: members, recoversWithin: $whole-again-within }

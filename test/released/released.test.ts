@@ -11,6 +11,7 @@ import { exitCodes } from '../../runner/core/errors.ts';
 import { loadKinds } from '../../runner/kinds/kinds.ts';
 import { createMask } from '../../runner/core/mask.ts';
 import type { JudgedRun, Recovery } from '../../runner/judging/judged-run.ts';
+import { asTracked } from '../../scenarios/schema.ts';
 import { expectExit } from '../e2e/firedrill.ts';
 
 const here = import.meta.dirname;
@@ -81,6 +82,14 @@ describe('files of the released version', () => {
       const then = await chooseDrill(join(here, 'catalogue', file), kinds, {});
       const now = await chooseDrill(basename(file, '.yaml'), kinds, {});
       for (const name of Object.keys(then.scenario.parameters)) assert.ok(name in now.scenario.parameters, `${file} has no ${name} any more`);
+    }
+  });
+
+  it('have SLO names that baselines, histories and JUnit files still follow', async () => {
+    const kinds = await loadKinds();
+    for (const [drill, names] of Object.entries(JSON.parse(read('slo-names.json')) as Record<string, string[]>)) {
+      const tracked = (await chooseDrill(drill, kinds, {})).scenario.slos.map((slo) => asTracked(slo).name);
+      assert.deepEqual(names.filter((name) => !tracked.includes(name)), [], drill);
     }
   });
 
