@@ -4,7 +4,7 @@ import { constants } from 'node:os';
 import { Command, Option } from 'commander';
 import type { Entrance } from '../lab/index.ts';
 import { tableLines, type Table } from '../reports/words/columns.ts';
-import { exitCodes, ExpectedError } from '../runner/core/index.ts';
+import { exitCodes, ExpectedError, roughTime } from '../runner/core/index.ts';
 import { terminalColumns } from './terminal-columns.ts';
 
 interface LabOption {
@@ -82,7 +82,7 @@ export function labCommand(ends: (exitCode: number) => void): Command {
     const { labReset } = await import('../lab/index.ts');
     const { replaced, rebuilt, tookMs } = await labReset(lab);
     const what = rebuilt ? 'etcd was made anew and is empty' : replaced.length > 0 ? `replaced: ${replaced.join(', ')}` : 'nothing to replace';
-    print(`lab ${lab} is healthy again after ${(tookMs / 1000).toFixed(1)} s (${what})`);
+    print(`lab ${lab} is healthy again after ${roughTime(tookMs)} (${what})`);
   });
 
   command

@@ -1,4 +1,4 @@
-import { exitCodes, ExpectedError, realClock } from '../runner/core/index.ts';
+import { exitCodes, ExpectedError, realClock, roughTime } from '../runner/core/index.ts';
 import { Hearing, readLeftRun, watchOver } from '../runner/recovery/index.ts';
 import { chooseEnvironment } from './environment-file.ts';
 import { stepInside, watchPlatform } from './inside.ts';
@@ -34,7 +34,7 @@ export async function watchdogCommand(folder: string | undefined, options: Watch
   const kill = (silentForMs: number): void => {
     // Only our own parent may be ended: a number that was given to another process is not our parent's any more.
     if (process.ppid !== harness) return;
-    say(`the harness (process ${harness}) has said nothing for ${Math.round(silentForMs / 1_000)} s, and a fault is overdue: it is ended`);
+    say(`the harness (process ${harness}) has said nothing for ${roughTime(silentForMs)}, and a fault is overdue: it is ended`);
     process.kill(harness, 'SIGKILL');
   };
   const ended = await watchOver({ hearing, clock: realClock, left: () => readLeftRun(folder), kill });

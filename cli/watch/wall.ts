@@ -1,6 +1,6 @@
 import { inWords } from '../../reports/words/report.ts';
 import { chartsMarkup, nextLimit, nowMarkup, phaseWord, slosMarkup, type WallState } from '../../reports/wall/wall.ts';
-import type { Clock } from '../../runner/core/index.ts';
+import { roughTime, type Clock } from '../../runner/core/index.ts';
 import type { Entry, Followed } from '../../runner/journal/index.ts';
 import { judge, type JudgedRun, type JudgeOptions } from '../../runner/judging/index.ts';
 import { follow, newProgress } from '../live/progress.ts';
@@ -86,7 +86,7 @@ export function createWall(clock: Clock): Wall {
         figure: verdict?.verdict.figure ?? null,
         limit: seen.ended ? null : limitNow(),
         clock: { runMs: entries.length === 0 ? null : progress.lastMs + (seen.ended ? 0 : quietMs), zeroMs: progress.firstFaultMs ?? null, ended: seen.ended },
-        silent: !seen.ended && entries.length > 0 && quietMs > silentAfterMs ? `Nothing new in the journal for ${Math.round(quietMs / 1_000)} s: the run has stalled, or its process is gone.` : '',
+        silent: !seen.ended && entries.length > 0 && quietMs > silentAfterMs ? `Nothing new in the journal for ${roughTime(quietMs)}: the run has stalled, or its process is gone.` : '',
         now: nowMarkup(seen).text,
         stopSaid,
       });

@@ -10,7 +10,7 @@ export type { AskedTarget, Change, ClusterWatch, CollectionName, Endpoint, Follo
 export type { Cluster, Labels, Namespace, Node, Pod, PodQuestion, WayToPods, Workload, WorkloadKind } from './cluster.ts';
 export { counterpartSchema, wellAgainSchema, type Counterpart, type WellAgain } from './counterpart.ts';
 export { count, percent } from './counts.ts';
-export { time } from './durations.ts';
+export { roughTime, time } from './durations.ts';
 export { exitCodes, ExpectedError, messageOf, NothingSelected, Refused, type ExitCode, type Grantor } from './errors.ts';
 export { mostSevere } from './exit-code-severity.ts';
 export { expectationSchema, type Expectation, type ExpectedTime } from './expectation.ts';

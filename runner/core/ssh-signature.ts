@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { text } from 'node:stream/consumers';
+import { time } from './durations.ts';
 import { ExpectedError, messageOf } from './errors.ts';
 
 /** What signatures are for, so that one that was made for git or a login is none here. */
@@ -73,7 +74,7 @@ async function sshKeygen(words: readonly string[], input: Signed, { asks = false
   try {
     const ended = once(child, 'close') as Promise<[number | null]>;
     const [[code], output, errors] = await Promise.all([ended, text(child.stdout), text(child.stderr), feed(input, child.stdin)]);
-    if (code === null) throw new Error(`it gave no answer within ${deadlineMs / 1_000} s`);
+    if (code === null) throw new Error(`it gave no answer within ${time(deadlineMs)}`);
     return { code, output, errors };
   } catch (error) {
     throw new ExpectedError(`signatures need ssh-keygen of OpenSSH, and that failed: ${messageOf(error)}; see that it is installed, and that ssh-agent answers`, undefined, { cause: error });

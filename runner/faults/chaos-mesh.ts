@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { selectSchema } from '../../scenarios/select.ts';
-import type { Pod, Target } from '../core/index.ts';
+import { time, type Pod, type Target } from '../core/index.ts';
 import { clusterOf, defineFault, inNamespaces, inventoryRules, matchPods, pickFrom, podSelects, podTarget, requireOnCluster, type FaultContext } from '../kinds/index.ts';
 import {
   chaosKinds, chaosResource, chaosVersion, isAllInjected, isConflict, isForced, isGone, membersByPod, phaseOf, readChaos, resources, stillOpen,
@@ -232,7 +232,7 @@ async function untilInjected(client: KubernetesClient, ref: ObjectRef, { clock, 
     stopping?.throwIfAborted();
     if (clock.now() >= untilMs) {
       const open = chaos ? stillOpen(chaos, 'Injected') || 'it has selected no pod; look whether its controller runs and may work in this namespace' : 'the object is gone';
-      throw new Error(`Chaos Mesh has not injected all within ${injectsWithinMs / 1_000} s: ${open}`);
+      throw new Error(`Chaos Mesh has not injected all within ${time(injectsWithinMs)}: ${open}`);
     }
     await clock.sleep(lookAgainMs, signal);
   }

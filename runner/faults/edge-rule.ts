@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import { requestSchema, requestShape } from '../../scenarios/traffic.ts';
-import { ExpectedError } from '../core/index.ts';
+import { ExpectedError, listed } from '../core/index.ts';
 import { clusterOf, defineFault, inventoryRules, markHeader, matchWorkloads, pickFrom, requireOnCluster, workloadTarget } from '../kinds/index.ts';
-import { listed, trafficRefusals } from '../planning/index.ts';
+import { trafficRefusals } from '../planning/index.ts';
 import { codeOf, hostsOfRequest, isDenied, type Sender } from '../platform/index.ts';
 import { alreadyTagged, isTaggedBy, lateMs, lookUntilFound, ownershipTagsFor, readLeft, removeRuleByHand, ruleAt, undoWithinMs, waitUntil, webAclRule } from '../recovery/index.ts';
 import { objectName } from './shared/object-name.ts';
@@ -48,7 +48,7 @@ export default defineFault<{ acl: string; url: string }>({
     const waf = await world.waf();
     const acls = await waf.acls();
     const acl = acls.find(({ name }) => name === spec.acl);
-    if (!acl) throw new ExpectedError(`fault ${spec.id}: there is no web ACL ${spec.acl}; there are ${listed(acls.map(({ name }) => name)) || '(none)'}`);
+    if (!acl) throw new ExpectedError(`fault ${spec.id}: there is no web ACL ${spec.acl}; there are ${listed(acls.map(({ name }) => name), 3)}`);
     const rules = (await waf.rules(acl)) ?? [];
     const demand = { who: `fault ${spec.id}`, hosts: hostsOfRequest({ url: spec.url, proxy: undefined, headers: {} }), perSecond };
     return {

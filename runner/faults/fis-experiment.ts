@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import { ExpectedError, shortName, type Instance, type Inventory } from '../core/index.ts';
+import { ExpectedError, listed, shortName, type Instance, type Inventory } from '../core/index.ts';
 import { defineFault, matchInstances, requireInstances, targetOf } from '../kinds/index.ts';
-import { isHealthy, listed } from '../planning/index.ts';
+import { isHealthy } from '../planning/index.ts';
 import { codeOf, type FisTemplate, type World } from '../platform/index.ts';
 import { alreadyTagged, awsCommand, inTags, isTaggedBy, noRoomFor, notBegun, ownershipTagKeys, ownershipTagsFor, ownIds, readLeft, undoWithinMs, waitOutStaleTags } from '../recovery/index.ts';
 import { keyPermission, saysOfKeys } from './shared/encrypted-volumes.ts';
@@ -60,13 +60,13 @@ export default defineFault<{ template: string }>({
     const targets = worstFirst(known, inventory).map((instance) => ({ ...targetOf(instance, inventory), ...(lost.includes(instance) ? {} : { survives: true as const, silenced: true as const }) }));
     const rebooted = targets.filter(({ id }) => !stops.has(id));
     const nameOf = (id: string): string => shortName(there.find((one) => one.id === id)?.name ?? id);
-    const steps = stepsOf(template).flatMap(({ verb, by }) => draws.flatMap(({ by: own, of, most }) => (own === by ? [`${verb} ${most < of.length ? `${most} of ` : ''}${listed(of.map(nameOf).sort())}`] : [])));
+    const steps = stepsOf(template).flatMap(({ verb, by }) => draws.flatMap(({ by: own, of, most }) => (own === by ? [`${verb} ${most < of.length ? `${most} of ` : ''}${listed(of.map(nameOf).sort(), 3)}`] : [])));
     const strange = there.filter(({ id, state }) => state === 'running' && !meant.some((one) => one.id === id));
     return {
       targets,
       draws,
       says:
-        `start an experiment of ${spec.template} by AWS FIS: ${steps.join(', then ')} (undone: stopped, which can't be tried before, and instances started again${lost.length === 0 ? '' : ` where they still exist; Auto Scaling takes a stopped instance for dead and replaces ${listed(lost.map(({ name }) => shortName(name)))}`})${stops.size === 0 ? '' : lostByStopping}` +
+        `start an experiment of ${spec.template} by AWS FIS: ${steps.join(', then ')} (undone: stopped, which can't be tried before, and instances started again${lost.length === 0 ? '' : ` where they still exist; Auto Scaling takes a stopped instance for dead and replaces ${listed(lost.map(({ name }) => shortName(name)), 3)}`})${stops.size === 0 ? '' : lostByStopping}` +
         saysOfKeys(inventory.volumes.filter(({ attachment }) => stops.has(attachment?.instanceId ?? ''))),
       undo: {
         fault: spec.id,
@@ -83,7 +83,7 @@ export default defineFault<{ template: string }>({
       ...(rebooted.length > 0 ? await planRestarts(rebooted, inventory, world) : {}),
       objections: [
         ...refusals,
-        ...(strange.length > 0 ? [`the template may choose ${listed(strange.map(({ name }) => shortName(name)))}, which select does not mean, or this drill has hit before; change one of them`] : []),
+        ...(strange.length > 0 ? [`the template may choose ${listed(strange.map(({ name }) => shortName(name)), 3)}, which select does not mean, or this drill has hit before; change one of them`] : []),
         ...(await protectedOnes(known.filter(({ id }) => stops.has(id)), ['disableApiStop'], world)),
         ...(marked.length > 0 ? marked : there.flatMap(({ name, tags }) => noRoomFor(shortName(name), tags, { template: spec.template }, world.environment.name))),
       ],

@@ -1,7 +1,6 @@
 import { z } from 'zod';
-import { ExpectedError } from '../core/index.ts';
+import { ExpectedError, listed } from '../core/index.ts';
 import { defineFault, type FaultContext, type InjectContext } from '../kinds/index.ts';
-import { listed } from '../planning/index.ts';
 import { codeOf, type ZonalShift, type ZonalShiftClient } from '../platform/index.ts';
 import { awsCommand, balancerName, cancelShiftByHand, isShiftOf, lateMs, lookUntilFound, notBegun, onceVisible, readLeft, shiftComment, undoWithinMs, waitOutStaleTags, waitUntil, zonalShift } from '../recovery/index.ts';
 
@@ -50,14 +49,14 @@ export default defineFault({
     const [balancing, shifts, ec2] = [await world.loadBalancing(), await world.zonalShift(), await world.ec2()];
     const all = (await balancing.balancers()).filter(({ type, zones }) => type !== 'gateway' && zones.includes(zone));
     const picked = all.filter(({ name, arn }) => names === undefined || names.includes(name) || names.includes(arn));
-    if (picked.length === 0) throw new ExpectedError(`response ${spec.id}: the selection matches no load balancer in ${zone}; there are ${listed(all.map(({ name }) => name)) || '(none)'}`);
+    if (picked.length === 0) throw new ExpectedError(`response ${spec.id}: the selection matches no load balancer in ${zone}; there are ${listed(all.map(({ name }) => name), 3)}`);
     const { marked } = await waitOutStaleTags(context, async () => ({ marked: (await Promise.all(picked.map((one) => whyNot(one, shifts)))).flat() }));
     const zoneId = (await ec2.zoneIds())[zone];
     const tags = await Promise.all(picked.map(({ arn }) => balancing.tags(arn)));
     const minutes = Math.min(mostMinutes, Math.ceil(lastsMs / 60_000) + graceMinutes);
     return {
       targets: picked.map(({ name, arn }, index) => ({ kind: 'load-balancer' as const, name, id: arn, zone: '', roles: [], group: undefined, etcdMember: undefined, survives: true as const, tags: tags[index]! })),
-      says: `move traffic of load balancer ${listed(picked.map(({ name }) => name))} away from ${zone} (StartZonalShift, undone by CancelZonalShift, which can't be tried before; it ends by itself after ${minutes} min)`,
+      says: `move traffic of load balancer ${listed(picked.map(({ name }) => name), 3)} away from ${zone} (StartZonalShift, undone by CancelZonalShift, which can't be tried before; it ends by itself after ${minutes} min)`,
       undo: { fault: spec.id, balancers: picked.map(({ arn }) => arn), zone, zoneId: zoneId ?? '', minutes, own: [] },
       settings: { names: Object.fromEntries(picked.map(({ arn, dnsName = '' }) => [arn, dnsName])) },
       effectWithinMs,
@@ -105,9 +104,9 @@ export default defineFault({
     const begun = [...new Set([...(own ?? []), ...found])];
     if (begun.length === 0) return notBegun;
     const cancelled = await Promise.all(begun.map((id) => cancel(id, shifts, context)));
-    await waitUntil(context, endsWithinMs, `traffic of load balancer ${listed(balancers.map(balancerName))} is still moved away from ${zone}`, async () => (await ours()).length === 0);
+    await waitUntil(context, endsWithinMs, `traffic of load balancer ${listed(balancers.map(balancerName), 3)} is still moved away from ${zone}`, async () => (await ours()).length === 0);
     for (const { resource, awayFrom } of await active()) context.notAsBefore?.(`somebody else has moved traffic of load balancer ${balancerName(resource)} away from ${awayFrom} meanwhile`);
-    return cancelled.some(Boolean) ? `traffic of load balancer ${listed(balancers.map(balancerName))} may go to ${zone} again` : 'nothing to undo: the shift had ended before';
+    return cancelled.some(Boolean) ? `traffic of load balancer ${listed(balancers.map(balancerName), 3)} may go to ${zone} again` : 'nothing to undo: the shift had ended before';
   },
 
   fromTags(fault, things) {

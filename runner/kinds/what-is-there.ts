@@ -1,5 +1,5 @@
 import type { Select } from '../../scenarios/select.ts';
-import { shortName, type Inventory } from '../core/index.ts';
+import { listed, shortName, type Inventory } from '../core/index.ts';
 
 /** Machines, pods, nodes, workloads and groups, as selections see them. */
 export interface Selectable {
@@ -16,9 +16,6 @@ export interface Selectable {
   /** Of a workload. */
   readonly ref?: string;
 }
-
-/** More are told by their number. */
-const mostNames = 5;
 
 const tagsOf = (tags: Selectable['tags'], asked: Selectable['tags'] = {}): string[] => Object.entries(tags ?? {}).flatMap(([key, value]) => (key in asked ? [`${key}=${value}`] : []));
 
@@ -45,7 +42,7 @@ export function whatIsThere(select: Select = {}, there: Inventory | readonly Sel
   const offers = (Object.keys(valuesOf) as (keyof typeof valuesOf)[]).flatMap((key) => {
     if (select[key] === undefined) return [];
     const values = all.flatMap((one) => valuesOf[key]!(one, select)).filter((value) => value !== undefined && value !== '');
-    return [values.length === 0 ? `none has a ${key}` : `${key}: ${listed(values)}`];
+    return [values.length === 0 ? `none has a ${key}` : `${key}: ${distinct(values)}`];
   });
   return `${namesOf(all)}${offers.length > 0 ? ` (${offers.join('; ')})` : ''}`;
 }
@@ -58,7 +55,7 @@ export function membersAstray(inventory: Inventory): string | undefined {
   if (members.length === 0 || members.some(({ instanceId }) => instanceId !== undefined)) return undefined;
   const hosts = members.map(({ name, endpoint, clientUrls: [url = ''] }) => `${name} at ${endpoint ?? url}`);
   const machines = runningIn(inventory);
-  return `etcd has ${listed(hosts)}, on no machine that is known${machines.length > 0 ? `, and ${namesOf(machines)}` : ''}; ${howToList}, by these addresses`;
+  return `etcd has ${distinct(hosts)}, on no machine that is known${machines.length > 0 ? `, and ${namesOf(machines)}` : ''}; ${howToList}, by these addresses`;
 }
 
 function runningIn({ machines, instances }: Inventory): readonly Selectable[] {
@@ -66,10 +63,9 @@ function runningIn({ machines, instances }: Inventory): readonly Selectable[] {
 }
 
 function namesOf(all: readonly Selectable[]): string {
-  return `there ${all.length === 1 ? 'is' : 'are'} ${listed(all.map(({ name }) => shortName(name)))}`;
+  return `there ${all.length === 1 ? 'is' : 'are'} ${distinct(all.map(({ name }) => shortName(name)))}`;
 }
 
-function listed(values: readonly (string | undefined)[]): string {
-  const names = [...new Set(values)];
-  return names.length > mostNames ? `${names.slice(0, mostNames - 1).join(', ')} and ${names.length - mostNames + 1} more` : names.join(', ');
+function distinct(values: readonly (string | undefined)[]): string {
+  return listed([...new Set(values)].map(String), 4);
 }

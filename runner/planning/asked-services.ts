@@ -1,5 +1,5 @@
 import type { Scenario } from '../../scenarios/schema.ts';
-import type { Inventory, Plan, PodQuestion } from '../core/index.ts';
+import { listed, type Inventory, type Plan, type PodQuestion } from '../core/index.ts';
 import { matchPods, podsAtRisk, workloadKey, type Kinds } from '../kinds/index.ts';
 import { withZones } from './plan.ts';
 
@@ -30,8 +30,7 @@ function askedPods(scenario: Scenario, kinds: Kinds, { plan, inventory: { kubern
   });
   const asked = new Map(meant.flatMap((pod) => (pod.question && isAtRisk(pod) ? [[workloadKey(pod), `${pod.workload ?? pod.name} (${questionText(pod.question)})`]] : [])));
   if (asked.size === 0) return undefined;
-  const more = asked.size > mostNamed ? ` and ${asked.size - mostNamed} more` : '';
-  return `${[...asked.values()].slice(0, mostNamed).join(', ')}${more}: each pod once a second at most, whether it answers`;
+  return `${listed([...asked.values()], mostNamed)}: each pod once a second at most, whether it answers`;
 }
 
 function questionText({ port, http }: PodQuestion): string {

@@ -1,6 +1,6 @@
 import { formatDuration } from '../../scenarios/duration.ts';
 import type { Scenario } from '../../scenarios/schema.ts';
-import { count, type BlastRadius, type Inventory, type Plan, type PlannedFault, type Target } from '../core/index.ts';
+import { count, listed, type BlastRadius, type Inventory, type Plan, type PlannedFault, type Target } from '../core/index.ts';
 import type { Environment } from '../environment/index.ts';
 import { machinesIn, type TrafficDemand } from '../kinds/index.ts';
 import { alarmsOf, awsRefusals, etcdRefusals, kubernetesRefusals, type Identity, type OwnPlace, type UnverifiedLink } from '../platform/index.ts';
@@ -13,7 +13,7 @@ import { missingTargets } from './missing-targets.ts';
 import { hitsItself } from './own-location.ts';
 import { passedLimits } from './passed-limits.ts';
 import { describeSum, isHealthy, quorumSum, reachOf, takenAtOnce } from './plan.ts';
-import { listed, targetPolicyRefusals } from './target-policy.ts';
+import { targetPolicyRefusals } from './target-policy.ts';
 import { trafficRefusals } from './traffic/traffic-policy.ts';
 import { mostDown, workloadSums } from './workload-sum.ts';
 import { takenFromZones } from './zones-lost.ts';
@@ -209,7 +209,7 @@ function tooManyZones(input: GuardInput): string | undefined {
   // Where the environment lists machines and names no zone, there are none to lose.
   const hasZones = input.before.instances.length > 0 || machinesIn(input.before).instances.some(({ zone }) => zone !== '');
   const lost = hasZones ? takenFromZones(input.faults).filter(({ zone }) => zone === '') : [];
-  if (lost.length > 0) return unknownFor(input, 'zones', `the zone of ${listed(lost.map(({ name }) => name))} is not known`);
+  if (lost.length > 0) return unknownFor(input, 'zones', `the zone of ${listed(lost.map(({ name }) => name), 3)} is not known`);
   const passed = passedLimits(input, 'zones', (limit) => zonesLost.length > limit);
   return passed && `${count(zonesLost.length, 'zone')} would be lost (${zonesLost.join(', ')}), ${passed}`;
 }
@@ -285,7 +285,7 @@ function namespaceNotAllowed({ scenario, environment, faults }: GuardInput): str
     if (outside.length === 0) return [];
     const which = [...new Set(outside.map(({ namespace }) => namespace))].join(', ');
     return [
-      `fault ${id} would hit ${listed(outside.map(({ name }) => name))} in ${which}, and environment ${environment.name} allows ${allowed.join(', ') || 'no namespace'}; ` +
+      `fault ${id} would hit ${listed(outside.map(({ name }) => name), 3)} in ${which}, and environment ${environment.name} allows ${allowed.join(', ') || 'no namespace'}; ` +
         'a drill that means to says limits.namespaces',
     ];
   });

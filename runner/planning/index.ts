@@ -19,7 +19,6 @@ export { limitsInForce } from './passed-limits.ts';
 export { proposeLimits } from './propose-limits.ts';
 export { addHarnessRules, bindingsFor, rolesFor, RuleSet, type Account, type Role, type Subject } from './roles.ts';
 export { responseRefusals } from './response-refusals.ts';
-export { listed } from './target-policy.ts';
 export { partsOf, type LoadPart } from './traffic/load-parts.ts';
 export { trafficRefusals } from './traffic/traffic-policy.ts';
 export { requireVerifiedTls } from './verified-tls.ts';

@@ -1,6 +1,5 @@
-import type { Cluster, Target } from '../core/index.ts';
+import { listed, type Cluster, type Target } from '../core/index.ts';
 import { indexPods } from './pod-index.ts';
-import { listed } from './target-policy.ts';
 
 /**
  * Which of these targets are missing from what the cluster tells, so that no limit on them could be worked out. A member of etcd in a pod is
@@ -15,7 +14,7 @@ export function missingTargets(targets: readonly Target[], cluster: Cluster | un
   const places = [...new Set(ofCluster.flatMap(({ namespace }) => namespace ?? []))];
   const nowhere = places.filter((name) => !cluster?.namespaces.some((one) => one.name === name));
   return [
-    ...(unseen.length === 0 ? [] : [`${listed(unseen)}, of which Kubernetes does not tell enough`]),
+    ...(unseen.length === 0 ? [] : [`${listed(unseen, 3)}, of which Kubernetes does not tell enough`]),
     ...(nowhere.length === 0 ? [] : [`pods in ${nowhere.join(', ')}, a namespace that Kubernetes does not tell of`]),
   ];
 }

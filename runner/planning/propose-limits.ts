@@ -1,6 +1,6 @@
 import { stringify } from 'yaml';
 import type { Scenario } from '../../scenarios/schema.ts';
-import { messageOf, type Inventory } from '../core/index.ts';
+import { listed, messageOf, type Inventory } from '../core/index.ts';
 import type { Environment } from '../environment/index.ts';
 import type { Kinds } from '../kinds/index.ts';
 import type { Identity, World } from '../platform/index.ts';
@@ -8,7 +8,6 @@ import { refusalsFor } from './guard.ts';
 import { missingBounds } from './open-limits.ts';
 import { makePlan } from './plan.ts';
 import { proposeOptIn, type BoundsInput, type Draw } from './propose-opt-in.ts';
-import { listed } from './target-policy.ts';
 
 /** How often the targets of a drill are drawn: another draw may hit a larger node, or a zone with more machines. */
 const draws = 5;
@@ -42,9 +41,9 @@ export async function proposeLimits({ scenarios, world, kinds, inventory, identi
   }
   const planned = [...new Set(drawn.map(({ scenario }) => scenario.name))];
   const [why] = failed.values();
-  if (planned.length === 0) return comment(`nothing to propose: ${listed([...failed.keys()])} can't be planned here (${why})`);
-  const left = failed.size === 0 ? '' : comment(`not counted, as they can't be planned here: ${listed([...failed.keys()])}`);
-  return `${comment(`as tight as ${listed(planned)} can have it`)}${left}${boundsFor({ environment: world.environment, inventory, identity, drawn })}`;
+  if (planned.length === 0) return comment(`nothing to propose: ${listed([...failed.keys()], 3)} can't be planned here (${why})`);
+  const left = failed.size === 0 ? '' : comment(`not counted, as they can't be planned here: ${listed([...failed.keys()], 3)}`);
+  return `${comment(`as tight as ${listed(planned, 3)} can have it`)}${left}${boundsFor({ environment: world.environment, inventory, identity, drawn })}`;
 }
 
 /** The same for what was drawn already, without the words around it. */

@@ -1,4 +1,4 @@
-import { matchesPattern, matchesPatterns, type Inventory, type PlannedFault } from '../core/index.ts';
+import { listed, matchesPattern, matchesPatterns, type Inventory, type PlannedFault } from '../core/index.ts';
 import type { Environment } from '../environment/index.ts';
 import { affectedBy, type AffectedResource } from './affected-resources.ts';
 import { optInCommands } from './opt-in-commands.ts';
@@ -32,7 +32,7 @@ export function targetPolicyRefusals(fault: PlannedFault, environment: Environme
     const reason = `without the opt-in that environment ${environment.name} asks for (optIn.${what} ${asked}); select those that have it, or give it to them${commands.length === 0 ? '' : `: ${commands.join(' && ')}`}`;
     for (const thing of those) add(reason, thing);
   }
-  return [...bad].map(([reason, who]) => `fault ${fault.id} would hit ${listed(who)}, ${reason}`);
+  return [...bad].map(([reason, who]) => `fault ${fault.id} would hit ${listed(who, 3)}, ${reason}`);
 }
 
 /** What somebody types to let a fault hit its targets; nothing where they have opted in, or no command can do it. */
@@ -95,11 +95,6 @@ const marksOf = (thing: Pick<AffectedResource, 'kind'>): 'tags' | 'labels' => (h
 
 function unknown(what: string, asksFor: string): string {
   return `${what} not known, and the environment file asks for it (${asksFor}); look again: firedrill plan`;
-}
-
-/** At most three names; the rest is a number. */
-export function listed(names: readonly string[]): string {
-  return names.length > 4 ? `${names.slice(0, 3).join(', ')} and ${names.length - 3} more` : names.join(', ');
 }
 
 /** All else has labels. */

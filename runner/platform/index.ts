@@ -18,7 +18,7 @@ export type { Ec2Client, Ec2Instance } from './clients/ec2.ts';
 export { hostsOf, isAmong } from './clients/etcd-address.ts';
 export type { Compare, EtcdSelf, Kv, Relation, Row, Step, StepAnswer, Target, WatchEvent } from './clients/etcd-data.ts';
 export { etcdCertificates } from './clients/etcd-certificates.ts';
-export { EtcdFailure } from './clients/etcd-failure.ts';
+export { EtcdFailure, noRoute } from './clients/etcd-failure.ts';
 export type { EtcdStore } from './clients/etcd-store.ts';
 export type { EtcdFleet, EtcdHash, EtcdListed, EtcdMemberClient } from './clients/etcd.ts';
 export type { Broker, EventLog, KeptTopic, KeptTopics, PublishedEvent } from './clients/event-log.ts';

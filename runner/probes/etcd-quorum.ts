@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { duration } from '../../scenarios/schema.ts';
 import { messageOf, scheduleOnceRead, slackMs, type Answer } from '../core/index.ts';
 import { defineProbe } from '../kinds/index.ts';
+import { noRoute } from '../platform/index.ts';
 import { EtcdVoters, type Voter } from './shared/etcd-voters.ts';
 import { agreedOn, LeaderHistory, mostVotes, type Vote } from './shared/leadership.ts';
 import { majorityProspect } from './shared/prospects.ts';
@@ -98,5 +99,5 @@ export default defineProbe<{ election: number }>({
 
 /** When nobody could be asked because of the machine that asks, nothing is known of etcd. */
 function isCutOff(why: string): boolean {
-  return why === 'no route to the network';
+  return why === noRoute;
 }

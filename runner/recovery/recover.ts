@@ -2,7 +2,7 @@ import { actsOf } from '../../scenarios/acts.ts';
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { quoted } from '../../scenarios/shell.ts';
-import { exitCodes, ExpectedError, messageOf, Refused, type Clock, type UndoRecord } from '../core/index.ts';
+import { exitCodes, ExpectedError, messageOf, Refused, time, type Clock, type UndoRecord } from '../core/index.ts';
 import { maxFaultDurationMs, platformKey, type Environment } from '../environment/index.ts';
 import { journalFileName, openJournal, parseJournal, readOnce, recordChanges, type Entry, type EntryBodies, type Journal, type JournalOptions } from '../journal/index.ts';
 import { needsOf, type Kinds } from '../kinds/index.ts';
@@ -199,7 +199,7 @@ export async function recover(input: RecoverInput): Promise<string[]> {
   await goingOn(input, { faults: open }, async (journal, undo) => {
     journal.append('phase', { phase: 'undo' });
     const cutShort = open.filter(({ isCutShort }) => isCutShort).map(({ id }) => id);
-    if (cutShort.length > 0) note(`the run died while it injected ${cutShort.join(', ')}: that is undone in ${arrivesWithinMs / 1_000} s, as its last call may still be on its way`);
+    if (cutShort.length > 0) note(`the run died while it injected ${cutShort.join(', ')}: that is undone in ${time(arrivesWithinMs)}, as its last call may still be on its way`);
     // Last first, but for what has to be waited for. Responses after all faults: they keep customers away from what is broken.
     const responds = ({ kind }: OpenFault): boolean => kinds.faults[kind]?.responds === true;
     const turnOf = (fault: OpenFault): number => 2 * Number(responds(fault)) + Number(fault.isCutShort);

@@ -1,5 +1,5 @@
 import { quoted } from '../../scenarios/shell.ts';
-import { messageOf, type Clock, type UndoRecord } from '../core/index.ts';
+import { listed, messageOf, type Clock, type UndoRecord } from '../core/index.ts';
 import type { Fault, Kinds } from '../kinds/index.ts';
 import type { World } from '../platform/index.ts';
 import { checkCluster, requireAccount } from './recover.ts';
@@ -79,7 +79,7 @@ export async function sweep({ world, kinds, clock, died = [], onUndone, note }: 
     onlyTags === true && ([...undone.values()].some(({ things }) => things.some((thing) => thing.id === id)) || clock.wall() - Date.parse(note?.since ?? '') >= lateMs);
   for (;;) {
     const look = await findTaggedResources(world, () => checkCluster(world));
-    if (look.only && !hasToldWhere) note(`Kubernetes was searched in ${listed(look.only)} only: these credentials may not list any other namespace; if others have broken something elsewhere, sweep with theirs`);
+    if (look.only && !hasToldWhere) note(`Kubernetes was searched in namespace${look.only.length === 1 ? '' : 's'} ${listed(look.only, 10)} only: these credentials may not list any other namespace; if others have broken something elsewhere, sweep with theirs`);
     hasToldWhere ||= look.only !== undefined;
     const sorted = sortOut({ ...look, seen: look.seen.filter((thing) => !isDeleted(thing)) }, world, kinds);
     for (const { found } of sorted.found) missing.delete(found.run);
@@ -117,12 +117,6 @@ export async function sweep({ world, kinds, clock, died = [], onUndone, note }: 
 function stillToCome(awaited: readonly (readonly [run: string, untilMs: number])[]): string {
   const until = new Date(Math.max(...awaited.map(([, untilMs]) => untilMs))).toISOString().slice(11, 19);
   return `nothing is seen yet of what run ${awaited.map(([run]) => run).join(', ')} has broken: AWS may report tags up to ${lateMs / 60_000} minutes late, so this looks on until ${until} UTC`;
-}
-
-/** There may be hundreds. */
-function listed(namespaces: readonly string[]): string {
-  const most = 10;
-  return namespaces.length <= most ? `namespace${namespaces.length === 1 ? '' : 's'} ${namespaces.join(', ')}` : `${namespaces.length} namespaces (${namespaces.slice(0, most).join(', ')}, …)`;
 }
 
 interface Undoable {

@@ -1,9 +1,8 @@
 import { join } from 'node:path';
 import { formatDuration } from '../../../scenarios/duration.ts';
-import type { PlannedFault, Target } from '../../core/index.ts';
+import { listed, type PlannedFault, type Target } from '../../core/index.ts';
 import { platformKey } from '../../environment/index.ts';
 import { entriesIfAny, runStamp, type Entry } from '../../journal/index.ts';
-import { listed } from '../../planning/index.ts';
 import { runNames } from '../../recovery/index.ts';
 
 /** What was hit when: of each group, the last time. UTC, milliseconds since 1970. */
@@ -66,6 +65,6 @@ export function tooSoon(faults: readonly Pick<PlannedFault, 'targets'>[], hits: 
   });
   if (recent.length === 0) return undefined;
   const freeMs = Math.max(...recent.map(({ atMs }) => atMs)) + betweenMs;
-  const which = listed(recent.map(({ group, atMs, run }) => `${group} (${new Date(atMs).toISOString()}, run ${run})`));
+  const which = listed(recent.map(({ group, atMs, run }) => `${group} (${new Date(atMs).toISOString()}, run ${run})`), 3);
   return `it would hit what was hit less than ${formatDuration(betweenMs)} ago (betweenKills): ${which}; it may again from ${new Date(freeMs).toISOString()} on`;
 }

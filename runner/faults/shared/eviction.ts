@@ -1,4 +1,4 @@
-import { messageOf, type Pod, type Target } from '../../core/index.ts';
+import type { Pod, Target } from '../../core/index.ts';
 import { inNamespaces, type InjectContext } from '../../kinds/index.ts';
 import { hasTwoBudgets, isConflict, isGone, KubernetesFailure, type KubernetesClient, type World } from '../../platform/index.ts';
 import { patiently } from '../../recovery/index.ts';
@@ -90,12 +90,13 @@ async function evictOne(
       if (isGone(error) || isConflict(error)) {
         return spare(`pod ${pod.name} in ${pod.namespace} had gone before it was evicted`, 'it had gone before');
       }
+      if (!(error instanceof KubernetesFailure)) throw error;
       if (hasTwoBudgets(error)) {
-        return spare(`pod ${pod.name} in ${pod.namespace} was not evicted: more than one disruption budget selects it, and the API evicts no such pod; leave it one, or use pod-kill`, messageOf(error));
+        return spare(`pod ${pod.name} in ${pod.namespace} was not evicted: more than one disruption budget selects it, and the API evicts no such pod; leave it one, or use pod-kill`, error.said);
       }
-      if (!(error instanceof KubernetesFailure) || error.reason !== 'DisruptionBudget') throw error;
+      if (error.reason !== 'DisruptionBudget') throw error;
       refused += 1;
-      why = messageOf(error);
+      why = error.said;
       if (refused === 1) note(`the eviction of ${pod.name} in ${pod.namespace} is refused, trying again: ${why}`);
       if (clock.now() + againAfterMs.first > untilMs) return stays();
     }

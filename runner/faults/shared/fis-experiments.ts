@@ -1,4 +1,4 @@
-import type { Draw } from '../../core/index.ts';
+import { time, type Draw } from '../../core/index.ts';
 import type { FaultContext, InjectContext } from '../../kinds/index.ts';
 import type { Chosen, FisExperiment } from '../../platform/index.ts';
 import { lookUntilFound, onceVisible, waitUntil } from '../../recovery/index.ts';
@@ -28,7 +28,7 @@ export async function whenChosen(id: string, draws: readonly Draw[], context: In
   const { world, clock, signal } = context;
   const fis = await world.fis();
   const begun: FisExperiment[] = [];
-  await waitUntil(context, beginsWithinMs, `AWS FIS has not begun experiment ${id} within ${beginsWithinMs / 60_000} min`, async () => {
+  await waitUntil(context, beginsWithinMs, `AWS FIS has not begun experiment ${id} within ${time(beginsWithinMs)}`, async () => {
     const experiment = await onceVisible(clock, signal, () => fis.experiment(id, signal));
     return !notBegun.includes(experiment.state.status) && begun.push(experiment) > 0;
   });

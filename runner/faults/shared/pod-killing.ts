@@ -1,4 +1,4 @@
-import type { Pod, Target } from '../../core/index.ts';
+import { listed, type Pod, type Target } from '../../core/index.ts';
 import { inNamespaces, inventoryRules, type InjectContext } from '../../kinds/index.ts';
 import { isConflict, isGone, KubernetesFailure, type PodRef } from '../../platform/index.ts';
 import { patiently } from '../../recovery/index.ts';
@@ -57,9 +57,7 @@ export function podRef({ namespace = '', name, id }: Target): PodRef {
 /** `web-1, web-2 in shop`; the first few of many. */
 export function podNames(pods: readonly { readonly name: string; readonly namespace: string }[]): string {
   const namespaces = [...new Set(pods.map(({ namespace }) => namespace))].join(', ');
-  const names = pods.map(({ name }) => name);
-  const shown = names.length > 8 ? `${names.slice(0, 8).join(', ')} and ${names.length - 8} more` : names.join(', ');
-  return `${shown} in ${namespaces}`;
+  return `${listed(pods.map(({ name }) => name), 7)} in ${namespaces}`;
 }
 
 /** What brings the pods back, or that nothing does. */

@@ -1,5 +1,4 @@
-import { exitCodes, ExpectedError, messageOf, shortName } from '../../core/index.ts';
-import { listed } from '../../planning/index.ts';
+import { exitCodes, ExpectedError, listed, messageOf, shortName } from '../../core/index.ts';
 import { isConflict, isDenied, isGone, isPassing, missingRight } from '../../platform/index.ts';
 
 /**
@@ -21,7 +20,7 @@ export async function requireToUndo<T extends { readonly name: string }>(groups:
     }
   }
   if (denied.length === 0) return;
-  const needs = [...Map.groupBy(denied, (one) => one.needs)].map(([right, groups]) => `${right} for ${listed(groups.map(({ name }) => name))}`);
+  const needs = [...Map.groupBy(denied, (one) => one.needs)].map(([right, groups]) => `${right} for ${listed(groups.map(({ name }) => name), 3)}`);
   throw new ExpectedError(`refused: its undo needs ${needs.join(' and ')}, which these credentials may not do; grant it, see firedrill permissions`, exitCodes.refused);
 }
 

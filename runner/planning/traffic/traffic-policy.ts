@@ -1,5 +1,5 @@
 import { formatRate } from '../../../scenarios/values.ts';
-import { matchesPattern } from '../../core/index.ts';
+import { matchesPattern, time } from '../../core/index.ts';
 import type { Environment } from '../../environment/index.ts';
 import type { TrafficDemand } from '../../kinds/index.ts';
 
@@ -30,7 +30,7 @@ function tooMany(who: string, perSecond: number, most: number, name: string, tak
   if (takesMs === undefined) return [`how many requests ${who} would send is not known, and traffic.maxRequests of environment ${name} is ${most}; look again: firedrill plan`];
   const count = Math.ceil((perSecond * takesMs) / 1_000);
   if (count <= most) return [];
-  const longest = `${Math.ceil(takesMs / 1_000)} s, with every wait as long as the drill allows`;
+  const longest = `${time(takesMs, 'up')}, with every wait as long as the drill allows`;
   return [`${who} would send up to ${count} requests in ${longest}, and traffic.maxRequests of environment ${name} is ${most}; send less, give baseline.within and recovery.timeout less, or raise the limit`];
 }
 

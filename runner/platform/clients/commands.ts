@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { stripVTControlCharacters } from 'node:util';
 import { z } from 'zod';
 import { quoted } from '../../../scenarios/shell.ts';
-import { ExpectedError, maskForProgram, messageOf, ownFolder, privateFile, privateFolder, readOwn, seesProcesses, startTimeOf, type Clock } from '../../core/index.ts';
+import { ExpectedError, maskForProgram, messageOf, ownFolder, privateFile, privateFolder, readOwn, seesProcesses, startTimeOf, time, type Clock } from '../../core/index.ts';
 import { lastLines } from './machine-shell.ts';
 import type { Variables } from './proxy.ts';
 
@@ -125,7 +125,7 @@ export function connectCommands({ variables, clock }: { readonly variables: Vari
         // What it leaves running may keep its outputs open for ever.
         await Promise.race([closed, clock.sleep(lookAgainMs)]);
         signal?.throwIfAborted();
-        if (isLate) throw new ExpectedError(`${text} did not end within ${timeoutMs / 1_000} s, and was ended${said.length > 0 ? `; it said: ${lastLines(said.join('\n'))}` : ''}`);
+        if (isLate) throw new ExpectedError(`${text} did not end within ${time(timeoutMs)}, and was ended${said.length > 0 ? `; it said: ${lastLines(said.join('\n'))}` : ''}`);
         if (code === null) throw new ExpectedError(`${text} was ended by ${killedBy}`);
         return { exitCode: code, said: lastLines(said.join('\n')) };
       } catch (error) {

@@ -1,6 +1,9 @@
 import { DeadlineExceeded } from '../../core/index.ts';
 import { isOfTls } from './tls-failure.ts';
 
+/** The reason given when this machine has no network: that says nothing about etcd. */
+export const noRoute = 'no route to the network';
+
 /**
  * Why a question to a member failed. The message is short and comes again for the same cause. `silent`: no answer in
  * time. `refused`: no connection. `lost`: the connection broke before the answer. `answered`: the member answered with
@@ -58,7 +61,7 @@ const isBroken = new Set(['ECONNRESET', 'EPIPE']);
 const socketReasons: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'connection refused',
   EHOSTUNREACH: 'no route to the host',
-  ENETUNREACH: 'no route to the network',
+  ENETUNREACH: noRoute,
   ETIMEDOUT: 'no answer',
   ECONNRESET: 'connection reset',
   EPIPE: 'connection reset',

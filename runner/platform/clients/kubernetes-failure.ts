@@ -29,10 +29,13 @@ export class KubernetesFailure extends ExpectedError {
   readonly status: number;
   /** The API's word for it, such as `Conflict`, `Expired`, `DisruptionBudget` where that is the cause; `''` when there is none. */
   readonly reason: string;
-  constructor(message: string, { status, reason, exitCode, cause }: { status: number; reason: string; exitCode: ExitCode; cause?: unknown }) {
+  /** The API server's own words, without the request and the status. */
+  readonly said: string;
+  constructor(message: string, { status, reason, said = message, exitCode, cause }: { status: number; reason: string; said?: string; exitCode: ExitCode; cause?: unknown }) {
     super(message, exitCode, cause === undefined ? {} : { cause });
     this.status = status;
     this.reason = reason;
+    this.said = said;
   }
 }
 
@@ -84,7 +87,7 @@ export function refusal(status: number, body: string, call: KubernetesCall, cont
   const text = cause?.message && reason === 'DisruptionBudget' ? `${said.message} ${cause.message}` : (said.message ?? (body.trim().slice(0, 200) || 'no reason given'));
   const what = describe(call);
   const skew = skewInWords(aheadMs);
-  const failure = (message: string, exitCode: ExitCode = exitCodes.badInput): KubernetesFailure => new KubernetesFailure(message, { status, reason, exitCode });
+  const failure = (message: string, exitCode: ExitCode = exitCodes.badInput): KubernetesFailure => new KubernetesFailure(message, { status, reason, said: text, exitCode });
   switch (status) {
     case 401:
       return failure(notAccepted(context, `the token is wrong or has expired; log in again${skew === undefined ? '' : `. Mind that ${skew}`}`));

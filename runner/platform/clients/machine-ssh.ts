@@ -2,7 +2,7 @@ import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { quoted } from '../../../scenarios/shell.ts';
-import { messageOf, ownFolder, temporaryFolder, type Clock } from '../../core/index.ts';
+import { messageOf, ownFolder, temporaryFolder, time, type Clock } from '../../core/index.ts';
 import type { Environment } from '../../environment/index.ts';
 import { lastLines, MachineUnreachable, readsScript, runIn, runThrough } from './machine-shell.ts';
 import type { MachineRef, MachineWay } from './machine-way.ts';
@@ -52,7 +52,7 @@ export function reachBySsh(settings: SshSettings, { variables, clock, patienceMs
     let said = '';
     // What a login shell starts may wait for ever.
     const takeBack = clock.schedule(clock.now() + patienceMs, () => {
-      reject(new MachineUnreachable(`${hostOf(settings, machine)} started no command by ssh within ${patienceMs / 1_000} s${said && `, and said: ${lastLines(said)}`}; this has to end by itself: ${sshByHand(settings, machine, 'true')}`));
+      reject(new MachineUnreachable(`${hostOf(settings, machine)} started no command by ssh within ${time(patienceMs)}${said && `, and said: ${lastLines(said)}`}; this has to end by itself: ${sshByHand(settings, machine, 'true')}`));
       process.kill();
     });
     const hear = (text: string): void => {

@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';
-import { messageOf, Refused, seesProcesses, startTimeOf, type Clock } from '../../core/index.ts';
+import { messageOf, Refused, roughTime, seesProcesses, startTimeOf, time, type Clock } from '../../core/index.ts';
 import { platformKey, type Environment } from '../../environment/index.ts';
 import type { World } from '../../platform/index.ts';
 import { fileStore } from './file-store.ts';
@@ -121,7 +121,7 @@ async function waitOutSkew(store: LockStore, clock: Clock): Promise<void> {
     if (!again) return;
     if (again.renewed === seen.renewed) continue;
     const behindMs = clock.wall() - Date.parse(again.renewed);
-    throw new Refused([`${describe(again)}, and its clock and this one are ${Math.round(behindMs / 1_000)} s apart (${store.where})`]);
+    throw new Refused([`${describe(again)}, and its clock and this one are ${roughTime(behindMs)} apart (${store.where})`]);
   }
 }
 
@@ -163,7 +163,7 @@ function keep({ store, run, clock, restoring = false, renewEveryMs = usualRenewa
     try {
       await store.change((held) => (held && isOurs(held) ? next(held) : held));
     } catch (error) {
-      note(`the lock could not be released (${store.where}): ${messageOf(error)}; it ends by itself within ${lastsMs / 1_000} s`);
+      note(`the lock could not be released (${store.where}): ${messageOf(error)}; it ends by itself within ${time(lastsMs)}`);
     }
   };
   return {

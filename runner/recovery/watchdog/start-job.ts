@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { quoted } from '../../../scenarios/shell.ts';
-import { exitCodes, ExpectedError, messageOf, realClock, type Clock } from '../../core/index.ts';
+import { exitCodes, ExpectedError, messageOf, realClock, time, type Clock } from '../../core/index.ts';
 import { inCluster, occasions, type Environment, type NotifySettings } from '../../environment/index.ts';
 import type { World } from '../../platform/index.ts';
 import { annotationOf } from '../ownership-annotations.ts';
@@ -75,7 +75,7 @@ export async function startWatchdogJob(settings: JobSettings, run: { readonly id
       const now = await shared.read();
       if (now?.ready && now.sign !== before) return;
       if (clock.now() > untilMs) {
-        throw new ExpectedError(`the watchdog has not come up within ${comesUpWithinMs / 1_000} s; ${isFirst ? 'nothing was broken; ' : ''}look at: kubectl -n ${quoted(secret.namespace)} describe pods -l job-name=${job.name}`, exitCodes.inconclusive);
+        throw new ExpectedError(`the watchdog has not come up within ${time(comesUpWithinMs)}; ${isFirst ? 'nothing was broken; ' : ''}look at: kubectl -n ${quoted(secret.namespace)} describe pods -l job-name=${job.name}`, exitCodes.inconclusive);
       }
       await clock.sleep(lookEveryMs);
     }
@@ -88,7 +88,7 @@ export async function startWatchdogJob(settings: JobSettings, run: { readonly id
     throw error;
   }
   const replace = async (): Promise<void> => {
-    say(`the watchdog has given no sign for ${silentMs / 1_000} s; a new one is started`);
+    say(`the watchdog has given no sign for ${time(silentMs)}; a new one is started`);
     await removeJob(jobs.at(-1)!, connection);
     await comeUp();
   };

@@ -44,7 +44,7 @@ describe('which requests an environment allows', () => {
   it('is bounded in count, over the longest that the drill may take', () => {
     assert.deepEqual(trafficRefusals([demand('payments:80', 10)], environment, 1_000_000), []);
     const [refusal] = trafficRefusals([demand('payments:80', 10)], environment, 1_000_100);
-    assert.match(refusal!, /^probe pay would send up to 10001 requests in 1001 s, .* traffic\.maxRequests of environment staging is 10000; send less/);
+    assert.match(refusal!, /^probe pay would send up to 10001 requests in 16 min 41 s, .* traffic\.maxRequests of environment staging is 10000; send less/);
     assert.match(trafficRefusals([demand('payments:80')], environment, undefined)[0]!, /not known.*; look again/);
   });
 

@@ -30,7 +30,7 @@ describe('machines by ssh that do not let us work', () => {
   };
 
   it('tells of a login shell that starts no command', async () => {
-    await assert.rejects(whenSsh('echo "loading your tools" >&2; exec sleep 60', 300), /192\.0\.2\.1 started no command by ssh within 0\.3 s, and said: loading your tools; this has to end by itself: ssh -l admin 192\.0\.2\.1 true$/);
+    await assert.rejects(whenSsh('echo "loading your tools" >&2; exec sleep 60', 300), /192\.0\.2\.1 started no command by ssh within 300 ms, and said: loading your tools; this has to end by itself: ssh -l admin 192\.0\.2\.1 true$/);
   });
 
   it('tells what to do about an unknown host key', async () => {
