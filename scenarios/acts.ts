@@ -1,6 +1,6 @@
 import type { FaultSpec, Scenario } from './schema.ts';
 
-/** All that a drill does to a platform: its faults, and then what is done about them. */
+/** Everything a drill does to a platform: its faults, then its responses. */
 export function actsOf({ faults, respond = [] }: Pick<Scenario, 'faults' | 'respond'>): readonly FaultSpec[] {
   return [...faults, ...respond];
 }

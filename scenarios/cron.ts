@@ -3,7 +3,7 @@ import { Cron } from 'croner';
 /** Only what cron, systemd, Kubernetes and GitHub all understand: numbers, names, lists, ranges and steps. */
 const field = /^(?:\*|(?:\d+|[a-z]{3})(?:-(?:\d+|[a-z]{3}))?)(?:\/\d+)?$/i;
 
-/** Names for whole expressions, as cron and CronJobs have them. */
+/** The shorthands that cron and CronJobs accept. */
 const named: Readonly<Record<string, string>> = {
   '@yearly': '0 0 1 1 *',
   '@annually': '0 0 1 1 *',
@@ -14,40 +14,40 @@ const named: Readonly<Record<string, string>> = {
   '@hourly': '0 * * * *',
 };
 
-/** The last number of each field. */
+/** The highest value of each field. */
 const lasts = [59, 23, 31, 12, 6] as const;
 const weekdayNames = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'];
 
-/** A time that any expression can be looked at from: what a clock shows doesn't matter to whether it ever comes. */
+/** An arbitrary starting point: whether an expression ever fires doesn't depend on the current time. */
 const anyTime = new Date(0);
 
 /**
  * What is wrong with a cron expression of five fields: minute, hour, day of the month, month, day of the week.
  *
- * @returns in words, with what to do; undefined when nothing is
+ * @returns the problem and its remedy; undefined if the expression is valid
  */
 export function cronProblem(expression: string): string | undefined {
   const zone = /^\s*(?:CRON_)?TZ=(\S+)/.exec(expression);
-  if (zone) return `say the time zone beside it, as Kubernetes wants it: timeZone: ${zone[1]}`;
+  if (zone) return `give the time zone separately, as Kubernetes requires: timeZone: ${zone[1]}`;
   const fields = plainCron(expression).split(' ');
-  if (fields.length !== 5) return 'give five fields, minute, hour, day of the month, month and day of the week, such as 30 10 * * tue';
+  if (fields.length !== 5) return 'give five fields (minute, hour, day of the month, month and day of the week), such as 30 10 * * tue';
   const strange = fields.flatMap((text) => text.split(',')).find((part) => !field.test(part));
-  if (strange !== undefined) return `"${strange}" is not understood everywhere; give numbers, names such as tue, lists, ranges and steps`;
+  if (strange !== undefined) return `"${strange}" is not portable cron syntax; give numbers, names such as tue, lists, ranges and steps`;
   try {
-    return cronOf(expression).nextRun(anyTime) ? undefined : 'there is no such day; give one that comes';
+    return cronOf(expression).nextRun(anyTime) ? undefined : 'there is no such day; give a date that exists';
   } catch (error) {
     return `${(error as Error).message.replace(/^CronPattern: /, '')}; give five fields such as 30 10 * * tue`;
   }
 }
 
-/** Runs nothing: it only tells times, as if what the clocks show were UTC. */
+/** Schedules nothing: it only computes times, treating wall-clock time as UTC. */
 export function cronOf(expression: string): Cron {
   return new Cron(plainCron(expression), { mode: '5-part', utcOffset: 0, paused: true });
 }
 
 /**
- * The same times in five fields that every cron reads alike. They differ in Sunday, which CronJobs know as 0 only and as the end
- * of no range, in steps from a single number, and in whether a star among others still stands for any day.
+ * The same schedule in five fields that every cron reads alike. Implementations differ on Sunday (CronJobs accept only 0, and not at the
+ * end of a range), on steps from a single number, and on whether a star in a list still means any day.
  */
 export function plainCron(expression: string): string {
   const fields = (named[expression.trim().toLowerCase()] ?? expression).split(/\s+/).filter(Boolean);

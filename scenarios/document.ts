@@ -5,20 +5,20 @@ import { refusalOf, ScenarioError } from './problem.ts';
 import { FileRefused, readText } from './read-file.ts';
 import { pathText, readYaml, sizeLimitBytes, type Finding, type YamlTree } from './yaml-tree.ts';
 
-/** A kind of file beside drills, such as `gameday.yaml`: a mapping, checked by one schema. */
+/** A kind of file other than a drill, such as `gameday.yaml`: a mapping, checked by one schema. */
 export interface DocumentKind<T extends z.ZodType> {
   readonly schema: T;
-  /** What the whole is, with its article: `the game day`. */
+  /** What the file is, with its article: `the game day`. */
   readonly what: string;
-  /** What its mapping has, for who writes something else: ` with name and drills`. */
+  /** Its main keys, for the message when the file is not a mapping: ` with name and drills`. */
   readonly having?: string;
 }
 
 /**
- * Takes the text of such a file.
+ * Parses and validates the text of such a file.
  *
  * @param file what it is called in messages
- * @param finish makes of what has the right shape what it stands for, and says what its parts have against each other
+ * @param finish turns the validated value into the result, and reports conflicts between its parts
  * @throws ScenarioError with all problems, each with line and column, the value found and what would be accepted
  */
 export function loadDocument<T extends z.ZodType, R = z.output<T>>(
@@ -30,7 +30,7 @@ export function loadDocument<T extends z.ZodType, R = z.output<T>>(
   const tree = readYaml(text, { what });
   const findings: Finding[] = [...tree.findings];
   const report: Report = (path, of, message) => {
-    // What follows from a value that could not be read says nothing new.
+    // Skip follow-on errors of a value that could not be read.
     if (!tree.unreadable.has(pathText(path))) findings.push({ offset: tree.offsetOf(path, of), text: message });
   };
   if (findings.length === 0 && !isMapping(tree.value)) report([], 'value', `${what} is ${describeOther(tree.value)}; give a mapping${having}`);

@@ -3,7 +3,7 @@ export type Milliseconds = number;
 
 const unitMs = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
 
-/** From the largest to the smallest, as they follow one another: as Go, Kubernetes, Prometheus and our own reports write them, or in words. */
+/** Units from largest to smallest, the order they must appear in: as Go, Kubernetes, Prometheus and our own reports write them, or in words. */
 const written: readonly (readonly [words: string, unitMs: Milliseconds])[] = [
   ['y', 365 * unitMs.d],
   ['w(?:eeks?)?', 7 * unitMs.d],
@@ -16,26 +16,26 @@ const written: readonly (readonly [words: string, unitMs: Milliseconds])[] = [
 ];
 
 /**
- * How a duration is written. The number of digits is bounded so that every duration can be told to the microsecond. Reports keep
- * a number and its unit together by a no-break space.
+ * How a duration is written. The number of digits is bounded so that every duration is exact to the microsecond. Reports put
+ * a no-break space between a number and its unit.
  */
 export const durationPattern = new RegExp(`^(?=\\d)${written.map(([words]) => `(?:[ \\u00a0]?(\\d{1,12}(?:\\.\\d{1,6})?)[ \\u00a0]?${words})?`).join('')}$`);
 
-/** The longest duration that a drill can speak of: ten years. */
+/** The longest duration that a drill may use: ten years. */
 export const longestDurationMs: Milliseconds = 3_650 * unitMs.d;
 
 /**
  * Parses a duration such as `250ms`, `5s`, `1.5m`, `1h30m`, `3 min 54 s`.
  *
- * @returns milliseconds, to the microsecond, or undefined when the text is not a duration; a bare number is none, as its
- *   unit is missing
+ * @returns milliseconds, to the microsecond, or undefined when the text is not a duration; a bare number is not one, as it
+ *   has no unit
  */
 export function parseDuration(text: string): Milliseconds | undefined {
   const numbers = durationPattern.exec(text)?.slice(1);
   return numbers && Math.round(written.reduce((sumMs, [, ms], index) => sumMs + Number(numbers[index] ?? 0) * ms, 0) * 1_000) / 1_000;
 }
 
-/** What to write in place of what {@link parseDuration} doesn't take. */
+/** What to write instead of a value that {@link parseDuration} rejects. */
 export function durationRemedy(found: unknown): string {
   const text = typeof found === 'number' ? String(found) : found;
   if (typeof text === 'string') {
@@ -59,7 +59,7 @@ export function formatDuration(durationMs: Milliseconds): string {
   return durationMs > 1_000 ? `${decimal(durationMs / 1_000)}s` : `${decimal(durationMs)}ms`;
 }
 
-/** What is left of a length of time, as a clock that runs down shows it: `12:05`, `1:00:00`. */
+/** The time left, as a countdown shows it: `12:05`, `1:00:00`. */
 export function formatTimeLeft(durationMs: Milliseconds): string {
   const seconds = Math.ceil(durationMs / 1_000);
   const two = (value: number): string => String(value).padStart(2, '0');

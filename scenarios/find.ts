@@ -6,21 +6,21 @@ import { ScenarioError } from './problem.ts';
 import { FileRefused, readWhole, refuseWayOut, textOf } from './read-file.ts';
 import { sizeLimitBytes } from './yaml-tree.ts';
 
-/** A drill's file, read. */
+/** A drill's file and its contents. */
 export interface DrillFile {
   /** As messages name it: relative to the working folder when it is below that. */
   readonly file: string;
   readonly text: string;
-  /** The same, as they are on disk. */
+  /** The contents as they are on disk. */
   readonly bytes: Buffer;
   /** The name that its drill must have; undefined outside of the catalogue. */
   readonly catalogueName: string | undefined;
 }
 
-/** How many drills are named in place of one that isn't there. */
+/** How many drills to suggest for an unknown name. */
 const mostNamed = 3;
 
-/** The built package keeps the catalogue beside `dist`, where the sources have it. */
+/** The built package keeps the catalogue beside `dist`, at the same path as in the sources. */
 const folder = [join(import.meta.dirname, 'catalogue'), join(import.meta.dirname, '../../scenarios/catalogue')].find((path) => existsSync(path))!;
 
 /** The names of the drills that ship, in order. */
@@ -55,7 +55,7 @@ async function whyNot(nameOrPath: string, error: unknown): Promise<string> {
   return `there is no drill or file "${nameOrPath}"; ${near.length === 0 ? '' : `did you mean ${near.join(' or ')}? `}give a path, or a name that firedrill list drills shows`;
 }
 
-/** The one that was most likely mistyped, or else a few that have most words in common with it. */
+/** The closest spelling, or else a few drills that share the most words with it. */
 function nearestDrills(name: string, names: readonly string[]): string[] {
   const near = nearest(name, names);
   if (near !== undefined) return [near];

@@ -5,7 +5,7 @@ import { cronProblem } from './cron.ts';
 import { loadDocument, readDocument, type DocumentKind } from './document.ts';
 import { duration, identifier, positiveDuration } from './values.ts';
 
-/** Drills that are drawn: so many, of those of the catalogue that have a tag, or of those named. */
+/** A random draw of `pick` drills, from the catalogue's drills with a tag or from a list. */
 export interface Draw {
   readonly pick: number;
   readonly of: { readonly tag: string } | { readonly drills: readonly string[] };
@@ -20,12 +20,12 @@ const draw = z.codec(z.string({ error: drawHelp }).regex(drawPattern, { error: d
     return { pick: Number(pick), of: tag === undefined ? { drills: drills!.split(/, ?/) } : { tag } };
   },
   encode: drawText,
-}).refine(({ pick, of }) => !('drills' in of) || pick <= of.drills.length, { error: 'it picks more than it names' })
-  .meta({ id: 'draw', description: 'Drills that are drawn, by the seed of the day: pick 2 of tag:zone, or pick 1 of <names or paths, with commas>' });
+}).refine(({ pick, of }) => !('drills' in of) || pick <= of.drills.length, { error: 'it picks more drills than it lists' })
+  .meta({ id: 'draw', description: 'Drills drawn at random, using the seed of the day: pick 2 of tag:zone, or pick 1 of <comma-separated names or paths>' });
 
-const drillName = z.string().min(1).describe('A drill: its name in the catalogue, or the path of its file, from the folder of this file');
+const drillName = z.string().min(1).describe('A drill: its name in the catalogue, or its path relative to this file');
 const settings = z
-  .record(identifier, z.union([z.string(), z.number(), z.boolean()], { error: 'give a text, a number, or true or false' }))
+  .record(identifier, z.union([z.string(), z.number(), z.boolean()], { error: 'give a string, a number, or true or false' }))
   .describe("Values for the drill's parameters");
 
 /** What to do on a broken SLO. */
@@ -35,9 +35,9 @@ export type OnBroken = (typeof onBrokenWords)[number];
 export const onNoGoWords = ['skip', 'end'] as const;
 export type OnNoGo = (typeof onNoGoWords)[number];
 
-const onBroken = z.enum(onBrokenWords).describe('When a drill breaks an SLO or is aborted: stop the day, ask whether to go on, or go on');
+const onBroken = z.enum(onBrokenWords).describe('When a drill breaks an SLO or is aborted: stop the day, ask whether to continue, or continue');
 const onNoGo = z.enum(onNoGoWords).describe('What a no-go means: skip this drill, or end the day');
-const countdown = duration.describe('How long is counted down before a drill, once it is a go');
+const countdown = duration.describe('The countdown between the go and the start of a drill');
 
 const stepForms = ['drill', 'draw', 'pause'] as const;
 
@@ -45,13 +45,13 @@ function formsOf(step: Readonly<Partial<Record<(typeof stepForms)[number], unkno
   return stepForms.filter((form) => step[form] !== undefined).length;
 }
 
-/** One thing after another: a drill, drills that are drawn, a pause, or a question that stands alone. */
+/** One step of the day: a drill, a draw, a pause, or a question on its own. */
 const stepSchema = z
   .strictObject({
     drill: drillName.optional(),
     draw: draw.optional(),
-    pause: positiveDuration.optional().describe('Nothing is done for this long; typed notes are kept'),
-    ask: z.string().min(1).optional().describe('The go/no-go question before this drill; alone, a question after which a no-go ends the day'),
+    pause: positiveDuration.optional().describe('A break of this length; notes typed during it are kept'),
+    ask: z.string().min(1).optional().describe('The go/no-go question before this drill; on its own, a question where a no-go ends the day'),
     set: settings.optional(),
     countdown: countdown.optional(),
     onBroken: onBroken.optional(),
@@ -64,55 +64,55 @@ const stepSchema = z
   .refine((step) => [step.countdown, step.onBroken, step.onNoGo].every((value) => value === undefined) || step.drill !== undefined || step.draw !== undefined, {
     error: 'countdown, onBroken and onNoGo go only with drill and draw: leave them out',
   })
-  .refine((step) => step.pause === undefined || step.ask === undefined, { path: ['ask'], error: 'a pause asks nothing: give the question a place of its own, after it' });
+  .refine((step) => step.pause === undefined || step.ask === undefined, { path: ['ask'], error: 'a pause has no question: make the question a separate step after it' });
 
 const cron = z.string({ error: 'give a cron expression of five fields, such as 30 10 * * tue' }).superRefine((text, context) => {
   const problem = cronProblem(text);
   if (problem !== undefined) context.addIssue({ code: 'custom', message: problem });
-}).describe('Minute, hour, day of the month, month and day of the week, as CronJobs take them');
+}).describe('Minute, hour, day of the month, month and day of the week, as in a CronJob');
 
-/** A slot that comes again and again, for `firedrill gameday schedule`: nobody is asked then. */
+/** A recurring slot for `firedrill gameday schedule`, which runs unattended. */
 const slotSchema = z
   .strictObject({
-    name: identifier.describe('What it is called: its runs are counted by it'),
+    name: identifier.describe('The name under which its runs are tracked'),
     cron,
-    timeZone: timeZoneSchema.optional().describe("In which the cron expression is told; the file's own when left out"),
-    jitter: positiveDuration.optional().describe('Each run begins up to this much later, by chance'),
-    late: positiveDuration.default(15 * 60_000).describe('How much later than that it may still begin, when something was in the way; then it is missed. 15m when left out'),
+    timeZone: timeZoneSchema.optional().describe("The time zone of the cron expression; by default the file's"),
+    jitter: positiveDuration.optional().describe('Delays each run by a random time up to this long'),
+    late: positiveDuration.default(15 * 60_000).describe('How late a run that was held up may still start before it counts as missed; 15m by default'),
     drills: z.array(z.strictObject({ drill: drillName, set: settings.optional() })).min(1).optional().describe('Run one after another'),
     draw: draw.optional(),
   })
-  .refine((slot) => (slot.drills === undefined) !== (slot.draw === undefined), { error: 'give drills or draw, one of the two' });
+  .refine((slot) => (slot.drills === undefined) !== (slot.draw === undefined), { error: 'give either drills or draw' });
 
-/** `gameday.yaml`: a day on which drills are run while people look on, and what is run on a schedule. */
+/** `gameday.yaml`: a day of drills with people watching, and drills that run on a schedule. */
 export const gamedaySchema = z
   .strictObject({
-    name: identifier.describe('What runs, folders and schedules are called by'),
-    title: z.string().min(1).describe('In one line'),
-    why: z.string().min(1).optional().describe('What the day is to find out'),
+    name: identifier.describe('The name used for runs, folders and schedules'),
+    title: z.string().min(1).describe('A one-line title'),
+    why: z.string().min(1).optional().describe('What the day should find out'),
     tell: z
-      .array(z.strictObject({ who: z.string().min(1).describe('A person or a team'), where: z.string().min(1).optional().describe('Where they are reached, such as a channel') }))
+      .array(z.strictObject({ who: z.string().min(1).describe('A person or a team'), where: z.string().min(1).optional().describe('Where to reach them, such as a channel') }))
       .default([])
       .describe('The people to tell before the day begins'),
-    announcement: z.string().min(1).optional().describe('A text of your own in the announcement'),
-    environment: z.string().min(1).optional().describe('The environment file, from the folder of this file; --env and --lab go before it'),
-    timeZone: timeZoneSchema.optional().describe('In which windows, blackouts and the schedule are told'),
-    windows: z.array(windowSchema).min(1).optional().describe('When drills may run, besides what the environment says: each has to end within them'),
+    announcement: z.string().min(1).optional().describe('Your own text for the announcement'),
+    environment: z.string().min(1).optional().describe('The environment file, relative to this file; --env and --lab override it'),
+    timeZone: timeZoneSchema.optional().describe('The time zone of windows, blackouts and the schedule'),
+    windows: z.array(windowSchema).min(1).optional().describe('When drills may run, on top of the rules of the environment; each drill must end within a window'),
     blackouts: z.array(blackoutSchema).optional().describe('When no drill may run, whatever the windows say'),
     countdown: countdown.default(10_000),
     onBroken: onBroken.default('ask'),
     onNoGo: onNoGo.default('skip'),
     drills: z.array(stepSchema).min(1).optional().describe('The day: drills, draws, pauses and questions, in order'),
     schedule: z.array(slotSchema).min(1).optional().describe('For firedrill gameday schedule'),
-    betweenKills: positiveDuration.optional().describe('For the schedule: at least this long between two kills of the same group'),
+    betweenKills: positiveDuration.optional().describe('For the schedule: the minimum time between two kills in the same group'),
   })
   .refine(({ timeZone, windows, blackouts }) => timeZone !== undefined || (!windows && !blackouts), {
     path: ['timeZone'],
-    error: 'windows and blackouts are told in it: give the name of a time zone, such as Europe/Berlin or UTC',
+    error: 'windows and blackouts need it: give the name of a time zone, such as Europe/Berlin or UTC',
   })
   .refine(({ timeZone, schedule = [] }) => timeZone !== undefined || schedule.every((slot) => slot.timeZone !== undefined), {
     path: ['timeZone'],
-    error: 'the schedule is told in it: give the name of a time zone, such as Europe/Berlin or UTC',
+    error: 'the schedule needs it: give the name of a time zone, such as Europe/Berlin or UTC',
   })
   .refine(({ drills, schedule }) => drills !== undefined || schedule !== undefined, { error: 'give drills for a day, a schedule, or both' })
   .refine(({ schedule = [] }) => new Set(schedule.map(({ name }) => name)).size === schedule.length, { path: ['schedule'], error: 'give each slot a name of its own' });
@@ -139,15 +139,15 @@ export function drawText({ pick, of }: Draw): string {
 }
 
 /**
- * A drill or an environment as a game day names it, as the command line takes it: a path begins in the folder of the file
- * that says it; the name of a drill of the catalogue stays.
+ * Turns a drill or environment named in a game day into a command-line argument. Paths are relative to the game day's file;
+ * catalogue names are unchanged.
  *
- * @param file the game day's
+ * @param file the game day's file
  */
 export function namedIn(file: string, nameOrPath: string): string {
   if (/^[a-z][a-z0-9-]*$/.test(nameOrPath) || isAbsolute(nameOrPath)) return nameOrPath;
   const path = relative('.', resolve(dirname(file), nameOrPath));
   if (path.startsWith('..')) return resolve(path);
-  // What is in the working folder must not be taken for a name.
+  // A file in the working folder must not be mistaken for a catalogue name.
   return path.includes('/') || path.includes('.') ? path : `./${path}`;
 }

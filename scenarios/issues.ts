@@ -8,10 +8,10 @@ import { pathText, type Path } from './yaml-tree.ts';
 export interface CheckInput {
   readonly schema: z.ZodType;
   readonly value: unknown;
-  /** Where the value stands in the drill. */
+  /** Where the value is in the drill. */
   readonly path: Path;
   readonly report: Report;
-  /** What the whole is, with its article: `the drill`. */
+  /** What the file is, with its article: `the drill`. */
   readonly what?: string;
   /** Places whose value is never shown, as it may be a secret. */
   readonly secret?: (path: Path) => boolean;
@@ -22,7 +22,7 @@ export interface CheckInput {
 /**
  * Checks a part of a drill. Reports every problem as where, what was found there, and what would be accepted.
  *
- * @returns the part as the schema makes it; undefined when something was wrong
+ * @returns the parsed part; undefined when something was wrong
  */
 export function check({ schema, value, path, report, unknownKey, what = 'the drill', secret = () => false }: CheckInput): unknown {
   const result = schema.safeParse(value, { error: accepted });
@@ -37,7 +37,7 @@ export function check({ schema, value, path, report, unknownKey, what = 'the dri
         report([...issuePath, key], 'key', `${pathText([...issuePath, key])} ${text}`);
       }
     } else if (issue.code === 'invalid_key') {
-      report(issuePath, 'key', `${where} has a wrong name; ${issue.issues[0]?.message ?? issue.message}`);
+      report(issuePath, 'key', `${where} has an invalid name; ${issue.issues[0]?.message ?? issue.message}`);
     } else {
       const found = at(value, issue.path);
       if (found === undefined) report(issuePath, 'value', `${where} is missing; ${issue.message}`);
@@ -61,13 +61,13 @@ function accepted(issue: z.core.$ZodRawIssue): string | undefined {
       return typeof issue.input === 'string' ? suggest(issue.input, values, 'accepted') : `give one of ${values.join(', ')}`;
     }
     case 'too_small':
-      if (issue.origin === 'string') return 'give a text that is not empty';
+      if (issue.origin === 'string') return 'give a non-empty string';
       if (issue.origin === 'array') return `give at least ${issue.minimum}`;
       return `give ${issue.inclusive === false ? 'more than' : 'at least'} ${issue.minimum}`;
     case 'too_big':
       return `give ${issue.inclusive === false ? 'less than' : 'at most'} ${issue.maximum}`;
     case 'unrecognized_keys': {
-      // Only here the schema is at hand; the keys that it has travel in the message.
+      // The schema is only available here, so its keys are passed on in the message.
       const { def } = issue.inst?._zod ?? {};
       return def && 'shape' in def ? Object.keys(def.shape as object).join(' ') : '';
     }
@@ -77,7 +77,7 @@ function accepted(issue: z.core.$ZodRawIssue): string | undefined {
 }
 
 const typeNames: Readonly<Record<string, string>> = {
-  string: 'a text',
+  string: 'a string',
   number: 'a number',
   int: 'a whole number',
   boolean: 'true or false',
@@ -95,16 +95,16 @@ function at(value: unknown, path: Path): unknown {
   return found;
 }
 
-/** What was found, where its value is nobody's business. */
+/** Describes a value that may be a secret, without showing it. */
 function kindOf(value: unknown): string {
   if (value === null || value === '') return 'empty';
   if (Array.isArray(value)) return 'a list';
-  return isMapping(value) ? 'a mapping' : `a ${typeof value === 'string' ? 'text' : typeof value} that is not shown`;
+  return isMapping(value) ? 'a mapping' : `a ${typeof value} that is not shown`;
 }
 
-/** What stands where a drill, a suite or the like should: it may be another file altogether, with a secret in it, so no text is quoted. */
+/** Describes a file that is not a mapping. It may be the wrong file and contain a secret, so nothing is quoted. */
 export function describeOther(value: unknown): string {
-  return typeof value === 'string' || typeof value === 'number' ? `a ${typeof value === 'string' ? 'text' : 'number'}` : describe(value);
+  return typeof value === 'string' || typeof value === 'number' ? `a ${typeof value}` : describe(value);
 }
 
 /** What was found, as people see it in the file. */
@@ -116,7 +116,7 @@ export function describe(value: unknown): string {
     return keys.length === 0 ? 'an empty mapping' : `a mapping of ${keys.slice(0, 8).join(', ')}${keys.length > 8 ? ', …' : ''}`;
   }
   if (typeof value !== 'string') return `${value as number | boolean}`;
-  // Before it is cut: half an address is not known as one.
+  // Mask before truncating: half a URL wouldn't be recognised as one.
   const shown = withoutPasswords(value);
   return JSON.stringify(shown.length > 60 ? `${shown.slice(0, 59)}…` : shown) + oddSpaceIn(value);
 }

@@ -7,12 +7,12 @@ export type JsonSchema = z.core.JSONSchema.BaseSchema;
 const draft = 'https://json-schema.org/draft/2020-12/schema';
 /** The definition that stands for `$name`, which is accepted in place of every value. */
 const parameterReference = 'parameter-reference';
-/** What names things in the drill itself is written out. */
+/** Keys that name parts of the drill can't be parameters. */
 const neverParameters = new Set(['name', 'parameters', 'kind', 'id']);
 
 /**
- * The JSON Schema (draft 2020-12) of drills, by which editors check and complete them. It is as strict as the loader about
- * keys, kinds and values; what the parts of a drill say about each other only the loader checks.
+ * The JSON Schema (draft 2020-12) of drills, which editors use to check and complete them. It is as strict as the loader about
+ * keys, kinds and values; only the loader checks references between the parts of a drill.
  */
 export function drillJsonSchema(vocabulary: Vocabulary): JsonSchema {
   const definitions: Record<string, JsonSchema> = {};
@@ -45,16 +45,16 @@ export function fileJsonSchema(schema: z.ZodType, title: string): JsonSchema {
   return { $schema: draft, title, ...written(schema) };
 }
 
-/** What may stand in a file, as the schema reads it. */
+/** The schema's input: what may be written in a file. */
 function written(schema: z.ZodType): JsonSchema {
   const { $schema: _draft, ...converted } = z.toJSONSchema(schema, { io: 'input', target: 'draft-2020-12', cycles: 'throw', override: correct });
   return converted;
 }
 
 function correct({ zodSchema, jsonSchema }: { zodSchema: z.core.$ZodType; jsonSchema: JsonSchema }): void {
-  // JSON Schema has no such format, which strict validators refuse: the pattern beside it says the same.
+  // JSON Schema has no such format, and strict validators reject it. The pattern next to it says the same.
   if (jsonSchema.format === 'includes') delete jsonSchema.format;
-  // A default is kept as it is read, 30000, and belongs in a file as `30s`.
+  // Defaults are stored parsed (30000), but a file needs the written form (`30s`).
   if (zodSchema instanceof z.ZodDefault) jsonSchema.default = z.encode(zodSchema.unwrap() as z.ZodType, zodSchema.def.defaultValue);
 }
 
@@ -67,7 +67,7 @@ function byKind(
   definitions: Record<string, JsonSchema>,
 ): JsonSchema {
   const names = Object.keys(kinds).sort();
-  // Editors show the description of a constant beside it, wherever they have found it.
+  // Editors show the description of a constant next to it, whichever part of the schema it came from.
   const constant = (name: string): JsonSchema => ({ const: name, ...described(kinds[name]!) });
   for (const name of names) {
     const schema = convert(schemaOf(kinds[name]!), definitions);
@@ -128,7 +128,7 @@ function nested(schema: JsonSchema | boolean): JsonSchema | boolean {
   return typeof schema === 'boolean' ? schema : acceptReferences(schema);
 }
 
-/** Any text is accepted, so that `$name` is too. */
+/** Any string is accepted, so `$name` is too. */
 function isOpenText(schema: JsonSchema): boolean {
   return schema.type === 'string' && schema.pattern === undefined && schema.format === undefined && schema.enum === undefined && schema.const === undefined;
 }

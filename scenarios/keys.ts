@@ -1,14 +1,14 @@
 import type { JsonSchema } from './json-schema.ts';
 
-/** A key of a file, as people look it up. In `type` and `description`, what is written out stands in backticks. */
+/** A key of a file, as people look it up. In `type` and `description`, literal values are in backticks. */
 export interface Key {
-  /** With those that it stands under: `expect.status`, `windows[].from`, `webhooks.<name>.url`. */
+  /** With its parents: `expect.status`, `windows[].from`, `webhooks.<name>.url`. */
   readonly name: string;
-  /** What may stand there: ``duration``, `` `crash` or `shutdown` ``, ``list of strings``. */
+  /** The accepted values: ``duration``, `` `crash` or `shutdown` ``, ``list of strings``. */
   readonly type: string;
-  /** Wherever what it stands under is there. */
+  /** Only if its parent is present. */
   readonly required: boolean;
-  /** As it is written in a file; undefined where there is none, or an empty one. */
+  /** As it is written in a file; undefined if there is none, or it is empty. */
   readonly default: string | undefined;
   readonly description: string;
 }
@@ -16,7 +16,7 @@ export interface Key {
 /** Definitions whose id is not what people call them. */
 const called: Readonly<Record<string, string>> = { 'positive-duration': 'duration', share: 'percentage' };
 
-/** The keys that a JSON Schema of a file describes, each followed by those that stand under it. */
+/** The keys that a JSON Schema of a file describes, each followed by its children. */
 export function keysOf(schema: JsonSchema, within = ''): Key[] {
   const { properties = {}, required = [] } = schema;
   return Object.entries(properties).flatMap(([key, child]) => {
@@ -36,7 +36,7 @@ function keysBelow(schema: JsonSchema, name: string): Key[] {
   return isSchema(values) ? keysOf(values, `${name}.<name>.`) : [];
 }
 
-/** Each that may stand there. */
+/** Every accepted type. */
 function typesOf({ $ref, type, enum: words, const: word, anyOf, items, additionalProperties: values, format }: JsonSchema): string[] {
   const definition = $ref?.replace('#/$defs/', '');
   if (definition !== undefined) return [called[definition] ?? definition];
@@ -47,7 +47,7 @@ function typesOf({ $ref, type, enum: words, const: word, anyOf, items, additiona
   return [format === 'uri' ? 'URL' : String(type)];
 }
 
-/** A list of what may also stand there alone is only called a list. */
+/** A list of types that are also accepted on their own is just called `list`. */
 function alternatives(all: readonly JsonSchema[]): string[] {
   const single = all.filter((one) => one.type !== 'array').flatMap(typesOf);
   const lists = all.filter((one) => one.type === 'array').flatMap((list) => (isSchema(list.items) && typesOf(list.items).every((type) => single.includes(type)) ? ['list'] : typesOf(list)));

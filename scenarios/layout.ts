@@ -4,7 +4,7 @@ const lineWidth = 120;
 /** Prose that is longer than a line, and that loses nothing when it is broken at its spaces. */
 const foldable = /^(?=.{100})\S+(?: \S+)*$/;
 
-/** The text of a file as people lay it out: the top as a block, prose folded, what is small on one line. */
+/** The text of a file as people lay it out: the top as a block, prose folded, small items on one line. */
 export function laidOut(document: Document): string {
   layOut(document.contents);
   return document.toString({ lineWidth, flowCollectionPadding: true });

@@ -36,7 +36,7 @@ export function suiteOf(drills: readonly string[]): Suite {
   return { ...suite, drills: suite.drills.map((drill) => ({ ...drill, id: nameOf(drill.drill), line: null })) };
 }
 
-/** A drill's file has its name. */
+/** A drill's name is that of its file. */
 function nameOf(drill: string): string {
   return basename(drill).replace(/\.ya?ml$/, '');
 }
@@ -45,13 +45,13 @@ function lineOf(tree: YamlTree, path: Path): number {
   return tree.position(tree.offsetOf(path, 'value')).line;
 }
 
-/** Checks what the drills say about each other. */
+/** Checks the references between the drills. */
 function checkDrills({ drills, environments, gate }: Suite, report: Report): void {
   const ids = drills.map(({ id }) => id);
   for (const [index, drill] of drills.entries()) {
     const own = ['drills', index];
     const first = ids.indexOf(drill.id);
-    if (first < index) report(own, 'value', `${pathText(own)} is ${describe(drill.id)}, as drills[${first}] is; give one of them an id of its own`);
+    if (first < index) report(own, 'value', `${pathText(own)} is ${describe(drill.id)}, the same as drills[${first}]; give one of them an id of its own`);
     if (drill.in !== undefined && !Object.hasOwn(environments, drill.in)) {
       const path = [...own, 'in'];
       report(path, 'value', `${pathText(path)} is ${describe(drill.in)}; ${suggest(drill.in, Object.keys(environments), 'environments')}`);
@@ -59,7 +59,7 @@ function checkDrills({ drills, environments, gate }: Suite, report: Report): voi
     for (const key of ['after', 'beside'] as const) {
       for (const [place, name] of drill[key].entries()) {
         const path = [...own, key, place];
-        const problem = name === drill.id ? 'give another drill: this is itself' : ids.includes(name) ? undefined : suggest(name, ids, 'drills of this suite');
+        const problem = name === drill.id ? 'a drill cannot refer to itself' : ids.includes(name) ? undefined : suggest(name, ids, 'drills of this suite');
         if (problem !== undefined) report(path, 'value', `${pathText(path)} is ${describe(name)}; ${problem}`);
         else if (key === 'beside') checkBeside(drill, drills.find(({ id }) => id === name)!, path, report);
       }
@@ -73,10 +73,10 @@ function checkDrills({ drills, environments, gate }: Suite, report: Report): voi
 function checkBeside(drill: SuiteDrill, other: SuiteDrill, path: Path, report: Report): void {
   if (drill.in !== other.in) return;
   const where = drill.in === undefined ? 'the environment of the command line' : `environment ${drill.in}`;
-  report(path, 'value', `${pathText(path)} is ${describe(other.id)}, and both run in ${where}, which is locked for one drill at a time: what one breaks the other would measure; give one of them another environment with "in", or leave it out`);
+  report(path, 'value', `${pathText(path)} is ${describe(other.id)}, and both run in ${where}, which is locked for one drill at a time: each would measure the other's faults; give one of them another environment with "in", or leave it out`);
 }
 
-/** Each circle of drills that wait for one another is told once, at the first of them. */
+/** Reports each cycle of drills that wait for one another once, at its first drill. */
 function checkCircles(drills: readonly SuiteDrill[], report: Report): void {
   const afters = new Map(drills.map(({ id, after }) => [id, after]));
   const told = new Set<string>();
@@ -93,7 +93,7 @@ function checkCircles(drills: readonly SuiteDrill[], report: Report): void {
     if (!circle || circle.length < 2) continue;
     for (const one of circle) told.add(one);
     const path = ['drills', index, 'after'];
-    report(path, 'value', `${pathText(path)} makes a circle, ${[...circle, id].join(' after ')}; leave one of them out`);
+    report(path, 'value', `${pathText(path)} forms a cycle, ${[...circle, id].join(' after ')}; leave one of them out`);
   }
 }
 
@@ -101,6 +101,6 @@ function checkPaths(paths: Suite['gate']['paths'], report: Report): void {
   for (const glob of Object.keys(paths)) {
     if (isGlob(glob)) continue;
     const path = ['gate', 'paths', glob];
-    report(path, 'key', `${pathText(path)} is not a glob that firedrill understands; write it from the top of the repository, with *, **, ? and {a,b}`);
+    report(path, 'key', `${pathText(path)} is not a glob that firedrill understands; write it relative to the repository root, with *, **, ? and {a,b}`);
   }
 }

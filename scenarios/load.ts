@@ -86,7 +86,7 @@ export function loadScenario(text: string, { file, set = {}, vocabulary, catalog
   };
 }
 
-/** Leaves out what follows from a problem that has been told: an unreadable value, a parameter without one. */
+/** Drops follow-on errors of a problem that was already reported: an unreadable value, or a parameter without a value. */
 function reportTo(report: Report, tree: YamlTree, { unresolved, parameters }: Substituted): Report {
   const usedAt = new Map([...parameters].flatMap(([name, { usedAt: places }]) => places.map((place) => [place, name])));
   return (path, of, text) => {
@@ -113,7 +113,7 @@ function checkKind({ what, value, path, vocabulary, report }: KindInput): unknow
   const kind = isElsewhere ? undefined : named;
   if (!kind) {
     const where = [...path, 'kind'];
-    // All kinds are loaded for their names only where there is something to say of them.
+    // Listing the kinds loads them all, so it is done only for an error message.
     const known = (): string[] => Object.keys(what === 'probe' ? vocabulary.probes : kindsUnder(what === 'fault' ? 'faults' : 'respond', vocabulary));
     if (isElsewhere) report(where, 'value', `${pathText(where)} is ${describe(name)}; ${named.responds ? 'it breaks nothing: put it under respond' : 'it breaks something: put it under faults'}`);
     else if (typeof name === 'string') report(where, 'value', `${pathText(where)} is ${describe(name)}; ${suggest(name, known(), `kinds of ${what}`)}`);
@@ -123,13 +123,13 @@ function checkKind({ what, value, path, vocabulary, report }: KindInput): unknow
   return check({ schema, value, path, report, unknownKey: (at, key) => selectKey(at, key, String(name), kind) });
 }
 
-/** Of a key that `select` has, but not for this kind. */
+/** The message for a key of `select` that this kind doesn't accept. */
 function selectKey(path: Path, key: string, kindName: string, { selects }: Kind): string | undefined {
   if (path.at(-1) !== 'select' || !Object.hasOwn(selectSchema.shape, key)) return undefined;
   return `does not apply to ${kindName}; ${selects.length > 0 ? `it selects by ${selects.join(', ')}` : 'it selects nothing'}`;
 }
 
-/** Says of each `any` which one it is: those that come from one parameter are the same zone. */
+/** Labels each `any`: those that come from one parameter are the same zone. */
 function labelZones(part: unknown, path: Path, own: string, { parameters }: Substituted): unknown {
   if (!isMapping(part) || !isMapping(part.select)) return part;
   const select = part.select;
@@ -142,7 +142,7 @@ function labelZones(part: unknown, path: Path, own: string, { parameters }: Subs
   return { ...part, select: { ...select, ...Object.fromEntries(labelled) } };
 }
 
-/** Of a response, `any` means a zone that a fault has drawn: by itself it would be another one. */
+/** In a response, `any` must refer to a zone that a fault has drawn; otherwise it would draw a different one. */
 function checkZones(faults: readonly unknown[], responses: readonly unknown[], report: Report): void {
   const drawn = (part: unknown): string[] => {
     const select = isMapping(part) && isMapping(part.select) ? part.select : {};
@@ -150,7 +150,7 @@ function checkZones(faults: readonly unknown[], responses: readonly unknown[], r
   };
   const known = new Set(faults.flatMap(drawn));
   for (const [index, response] of responses.entries()) {
-    if (drawn(response).some((zone) => !known.has(zone))) report(['respond', index, 'select', 'zone'], 'value', `respond[${index}].select.zone is any, and no fault draws that zone; give the parameter by which the fault selects its own, such as $zone`);
+    if (drawn(response).some((zone) => !known.has(zone))) report(['respond', index, 'select', 'zone'], 'value', `respond[${index}].select.zone is any, and no fault draws that zone; use the same parameter as the fault, such as $zone`);
   }
 }
 

@@ -5,7 +5,7 @@
  */
 export function nearest(word: string, known: readonly string[]): string | undefined {
   let best: string | undefined;
-  // One slip in three letters; what is further away is another word.
+  // Allow one typo per three letters; anything further away is a different word.
   let bestDistance = Math.max(1, Math.floor(Math.min(word.length, 40) / 3)) + 1;
   for (const candidate of known) {
     if (Math.abs(candidate.length - word.length) >= bestDistance) continue;
@@ -15,7 +15,7 @@ export function nearest(word: string, known: readonly string[]): string | undefi
   return best;
 }
 
-/** `did you mean x? ` or nothing, and then all that is known. */
+/** `did you mean x? ` or nothing, followed by all known words. */
 export function suggest(word: string, known: readonly string[], what: string): string {
   const near = nearest(word, known);
   const list = known.length > 0 ? `${what}: ${known.join(', ')}` : `there are no ${what}`;

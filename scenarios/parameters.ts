@@ -4,7 +4,7 @@ import { pathText, type Path, type YamlTree } from './yaml-tree.ts';
 
 type Value = Parameter['value'];
 
-/** Reports a problem of what stands at `path`. */
+/** Reports a problem at `path`. */
 export type Report = (path: Path, of: 'key' | 'value', text: string) => void;
 
 export interface Substituted {
@@ -12,16 +12,16 @@ export interface Substituted {
   readonly value: unknown;
   /** The paths where a parameter has no value; each has been reported. */
   readonly unresolved: ReadonlySet<string>;
-  /** The value of each parameter that has one, and where it stands now. */
+  /** The value of each parameter that has one, and where it is used. */
   readonly parameters: ReadonlyMap<string, { value: Value; usedAt: string[] }>;
 }
 
-/** A text that stands for a parameter: a dollar and its name, and nothing else. */
+/** A reference to a parameter: a dollar sign and its name, and nothing else. */
 export const reference = /^\$([A-Za-z_][\w-]*)$/;
 
 /**
- * Puts the parameters' values in place of `$name`. A text that begins with `$$` is meant to begin with one `$`. The
- * parameters' own part of the drill is left as it is.
+ * Puts the parameters' values in place of `$name`. A leading `$$` is an escaped `$`. The
+ * `parameters` section itself is left alone.
  */
 export function substitute(tree: YamlTree, set: Readonly<Record<string, string>>, report: Report): Substituted {
   const declared = isMapping(tree.value) && isMapping(tree.value.parameters) ? tree.value.parameters : {};

@@ -1,6 +1,6 @@
 /**
- * Where addresses have secrets, each with what stands before the secret as its first group. What begins with `$` names a variable, and
- * lengths are bounded, as any text comes here.
+ * Secrets in URLs; the first group of each pattern is the text before the secret. A leading `$` marks a variable, not a secret.
+ * Lengths are bounded because these run on arbitrary text.
  */
 const inAddresses = [
   // Not a port, and not the tag of an image before its digest.
@@ -10,7 +10,7 @@ const inAddresses = [
   /(hooks\.slack\.com\/services\/T\w+\/B\w+\/)\w+/g,
 ];
 
-/** A text without the passwords and keys that stand in its addresses, whether or not anybody has called them secrets. */
+/** Masks the passwords and keys in a text's URLs, whether or not they were declared as secrets. */
 export function withoutPasswords(text: string): string {
   if (!text.includes('://')) return text;
   let safe = text;
@@ -21,7 +21,7 @@ export function withoutPasswords(text: string): string {
   return safe;
 }
 
-/** Whether a variable, a flag or a header is called as secrets are. */
+/** Whether a variable, a flag or a header has a name that suggests a secret. */
 export function isSecretName(name: string): boolean {
   return /pass(word|wd|phrase)|(^|[^a-z])pass$|secret|token|credential|authorization|cookie|(api|access|private)[_-]?key/i.test(name);
 }

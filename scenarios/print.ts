@@ -59,7 +59,7 @@ function encodePart(schema: z.ZodObject, part: unknown): unknown {
   return z.encode(schema, part as z.output<typeof schema>);
 }
 
-/** Puts `$name` back where a parameter's value stands, and protects texts that would be taken for one. */
+/** Puts `$name` back where a parameter was used, and escapes strings that would be mistaken for one. */
 function withReferences(value: unknown, path: Path, names: ReadonlyMap<string, string>): unknown {
   const name = names.get(pathText(path));
   if (name !== undefined) return `$${name}`;

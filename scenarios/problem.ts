@@ -12,7 +12,7 @@ export interface Problem {
 /** A drill that can't be used. Its message has a line for each problem, `file:line:column …`, in the order of the file. */
 export class ScenarioError extends Error {
   override readonly name = 'ScenarioError';
-  /** That of bad input: nothing was touched. */
+  /** The exit code for bad input: nothing was touched. */
   readonly exitCode = 2;
   readonly file: string;
   readonly problems: readonly Problem[];
@@ -29,7 +29,7 @@ function lineOf(file: string, { at, text }: Problem): string {
   return at ? `${file}:${at.line}:${at.column} ${text}` : text;
 }
 
-/** A file with more problems than this is not what it says it is. */
+/** A file with more problems than this is probably not the right kind of file. */
 const problemLimit = 200;
 
 /**

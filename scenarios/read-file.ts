@@ -2,10 +2,10 @@ import { constants } from 'node:fs';
 import { open, realpath, type FileHandle } from 'node:fs/promises';
 import { basename, dirname, relative, resolve, sep } from 'node:path';
 
-/** A file that can't be taken, in words that begin after its name: `is a folder; give a file`. */
+/** A file that can't be used. The message follows the file's name: `is a folder; give a file`. */
 export class FileRefused extends Error {
   override readonly name = 'FileRefused';
-  /** Node's own, such as `ENOENT`; undefined where it was us who refused. */
+  /** Node's error code, such as `ENOENT`; undefined if we refused the file ourselves. */
   readonly code: string | undefined;
   constructor(message: string, options?: ErrorOptions & { code?: string | undefined }) {
     super(message, options);
@@ -34,7 +34,7 @@ export async function readWhole(path: string, limitBytes: number): Promise<Buffe
     const stat = await file.stat();
     if (stat.isDirectory()) throw new FileRefused('is a folder; give a file');
     if (!stat.isFile()) throw new FileRefused('is a pipe or a device; give a file');
-    // Not as many as the file says: those of /proc say none, and a log grows meanwhile.
+    // Don't trust the reported size: files in /proc report zero, and a log may grow while it is read.
     const chunks: Buffer[] = [];
     let length = 0;
     for (;;) {
@@ -51,29 +51,29 @@ export async function readWhole(path: string, limitBytes: number): Promise<Buffe
   }
 }
 
-/** The same for a text. @throws FileRefused, also where it is no UTF-8 */
+/** The same for a text. @throws FileRefused, also if it is not UTF-8 */
 export async function readText(path: string, limitBytes: number): Promise<string> {
   return textOf(await readWhole(path, limitBytes));
 }
 
 /**
- * The text of a file, with LF in place of a CR that stands alone: parsers pass over that, so that a comment would hide the next line.
+ * The text of a file, with each lone CR turned into LF: parsers don't treat it as a line break, so a comment would hide the next line.
  *
- * @throws FileRefused where it is no UTF-8
+ * @throws FileRefused if it is not UTF-8
  */
 export function textOf(bytes: Buffer): string {
   try {
     return new TextDecoder('utf-8', { fatal: true }).decode(bytes).replaceAll(/\r(?!\n)/g, '\n');
   } catch (error) {
-    throw new FileRefused('is not text in UTF-8; save it as UTF-8', { cause: error });
+    throw new FileRefused('is not UTF-8 text; save it as UTF-8', { cause: error });
   }
 }
 
 /**
- * That a file is where its path says: no symbolic link on the way leads out of the project. That is the working folder for
- * what lies below it, and the file's own folder for all else.
+ * Checks that no symbolic link in a path leads out of the project: the working folder for files below it, and otherwise
+ * the file's own folder.
  *
- * @throws FileRefused when it leads out; nothing for a file that isn't there
+ * @throws FileRefused if a link leads out; a missing file is not an error here
  */
 export async function refuseWayOut(path: string): Promise<void> {
   const named = resolve(path);
@@ -89,10 +89,10 @@ export async function refuseWayOut(path: string): Promise<void> {
   throw new FileRefused(`is a link that leads out of ${relative('.', project) || basename(project)}; give the file itself`);
 }
 
-/** Where the words of the system are few, ours: it says `ENOENT: no such file or directory, open '…'`. */
+/** Shortens the common system errors, such as `ENOENT: no such file or directory, open '…'`. */
 function unreadable(error: unknown): FileRefused {
   const code = error instanceof Error && 'code' in error ? String(error.code) : undefined;
-  const words: Readonly<Record<string, string>> = { ENOENT: 'no such file', EACCES: 'no permission', ELOOP: 'links that go in a circle', ENXIO: 'it is a socket' };
+  const words: Readonly<Record<string, string>> = { ENOENT: 'no such file', EACCES: 'no permission', ELOOP: 'a loop of symbolic links', ENXIO: 'it is a socket' };
   const why = (code !== undefined && words[code]) || (error instanceof Error ? error.message : String(error));
   return new FileRefused(`can't be read: ${code === undefined ? '' : `${code}: `}${why}`, { cause: error, code });
 }

@@ -8,8 +8,8 @@ import type { Path } from './yaml-tree.ts';
 import { pathText } from './yaml-tree.ts';
 
 /**
- * Checks what the parts of a drill say about each other. Works on the drill as it was read, so that all that is wrong is
- * told at once; what has not the right shape is left to the schema.
+ * Checks the references between the parts of a drill. Works on the unvalidated drill, so that all problems are
+ * reported at once; anything with the wrong shape is left to the schema.
  */
 export function checkReferences(drill: Record<string, unknown>, report: Report, vocabulary: Pick<Vocabulary, 'probes'>): void {
   const faults = mappings(drill.faults);
@@ -26,7 +26,7 @@ export function checkReferences(drill: Record<string, unknown>, report: Report, 
     mustBe(probes, 'probes', ['slos', index, 'probe'], slo.probe);
     mustBe(ids, 'faults', ['slos', index, 'from'], slo.from);
   }
-  // Which walls there are is known only with the environment.
+  // Walls are defined by the environment, so they can't be checked here.
   for (const [index, { probe }] of mappings(drill.abort)) if (!isWall(probe)) mustBe(probes, 'probes', ['abort', index, 'probe'], probe);
   for (const [index, fault] of faults) mustBe(ids, 'faults', ['faults', index, 'after'], fault.after);
   for (const [index, response] of responses) mustBe(ids, 'faults', ['respond', index, 'after'], response.after);
@@ -58,23 +58,23 @@ function mustDiffer(entries: readonly Entry[], list: string, key: string, report
     const first = seen.get(name);
     if (typeof name !== 'string') continue;
     if (first === undefined) seen.set(name, index);
-    else report([list, index, key], 'value', `${pathText([list, index, key])} is ${describe(name)}, as ${list}[${first}].${key} is; give another`);
+    else report([list, index, key], 'value', `${pathText([list, index, key])} is ${describe(name)}, the same as ${list}[${first}].${key}; give another`);
   }
 }
 
-/** What comes when its fault is over shows nothing, and one name is for one thing. */
+/** A response after its fault has ended proves nothing, and ids must be unique across faults and responses. */
 function checkResponses(responses: readonly Entry[], faults: readonly Entry[], report: Report): void {
   mustDiffer(responses, 'respond', 'id', report);
   for (const [index, { id, after, at }] of responses) {
     const same = faults.find(([, fault]) => typeof id === 'string' && fault.id === id);
-    if (same) report(['respond', index, 'id'], 'value', `respond[${index}].id is ${describe(id)}, as faults[${same[0]}].id is; give another`);
+    if (same) report(['respond', index, 'id'], 'value', `respond[${index}].id is ${describe(id)}, the same as faults[${same[0]}].id; give another`);
     const fault = faults.find((one) => one[1].id === after)?.[1];
     const [atMs = 0, lastsMs = Infinity] = [durationOf(at), durationOf(fault?.for)];
     if (atMs >= lastsMs) report(['respond', index, 'at'], 'value', `respond[${index}].at is ${formatDuration(atMs)}, and fault ${String(after)} is undone after ${formatDuration(lastsMs)}; respond earlier, or let the fault last longer`);
   }
 }
 
-/** Each circle of faults that wait for one another is told once, at the first of them. */
+/** Reports each cycle of faults that wait for one another once, at its first fault. */
 function checkOrder(faults: readonly Entry[], report: Report): void {
   const afters = new Map(faults.map(([, fault]) => [fault.id, fault.after]));
   const told = new Set<unknown>();
@@ -85,11 +85,11 @@ function checkOrder(faults: readonly Entry[], report: Report): void {
     if (!closes || told.has(id)) continue;
     for (const member of trail) told.add(member);
     const path = ['faults', index, 'after'];
-    report(path, 'value', `${pathText(path)} makes a circle, ${[...trail, id].join(' after ')}; start one of them with at`);
+    report(path, 'value', `${pathText(path)} forms a cycle, ${[...trail, id].join(' after ')}; start one of them with at`);
   }
 }
 
-/** A drill without faults of its own measures for a time that it says, and nothing can be counted from a fault. */
+/** A drill without faults must say how long to observe, and none of its SLOs can count from a fault. */
 function checkObserving({ faults, observe }: Record<string, unknown>, slos: readonly Entry[], report: Report): void {
   if (!Array.isArray(faults)) return;
   if (faults.length > 0) {
@@ -99,7 +99,7 @@ function checkObserving({ faults, observe }: Record<string, unknown>, slos: read
   if (observe === undefined) report(['faults'], 'value', 'faults is empty; give at least one, or say how long to measure what others change, such as observe: 1h');
   for (const [index, { recoversWithin, during }] of slos) {
     if (recoversWithin !== undefined) report(['slos', index, 'recoversWithin'], 'key', `slos[${index}].recoversWithin counts from a fault, and there is none; give longestOutage`);
-    if (during !== undefined && during !== 'all') report(['slos', index, 'during'], 'key', `slos[${index}].during is a part of a drill with faults, and there is none; leave it out`);
+    if (during !== undefined && during !== 'all') report(['slos', index, 'during'], 'key', `slos[${index}].during only applies to a drill with faults, and this one has none; leave it out`);
   }
 }
 
@@ -109,7 +109,7 @@ function checkTimes(drill: Record<string, unknown>, slos: readonly Entry[], repo
     const withinMs = durationOf(slo.recoversWithin);
     if (withinMs === undefined || timeoutMs === undefined || withinMs <= timeoutMs) continue;
     const path = ['slos', index, 'recoversWithin'];
-    report(path, 'value', `${pathText(path)} is ${formatDuration(withinMs)}; give at most recovery.timeout, ${formatDuration(timeoutMs)}, as nobody looks after that`);
+    report(path, 'value', `${pathText(path)} is ${formatDuration(withinMs)}; give at most recovery.timeout, ${formatDuration(timeoutMs)}, as the run ends then`);
   }
   const baseline = isMapping(drill.baseline) ? drill.baseline : {};
   const [forMs, withinMs] = [durationOf(baseline.for), durationOf(baseline.within ?? '60s')];
@@ -118,7 +118,7 @@ function checkTimes(drill: Record<string, unknown>, slos: readonly Entry[], repo
   }
 }
 
-/** What an SLO of some forms is about, and the property of the kinds of probe that record it. */
+/** What an SLO of some forms is about, and the flag that marks the probe kinds that record it. */
 const recordings = {
   consistent: { about: 'a history', by: 'records' },
   lossless: { about: 'events', by: 'followsEvents' },

@@ -11,7 +11,7 @@ export const faultBase = z.strictObject({
   kind: z.string(),
   at: duration.optional().describe('When it starts, counted from the end of the baseline; by default at once'),
   after: identifier.optional().describe('The id of another fault: this one starts once that one was injected, plus `at`'),
-  for: positiveDuration.optional().describe('Undone after this time, by default when the recovery phase begins; never later than `recovery.timeout` or the `maxFaultMinutes` of the environment'),
+  for: positiveDuration.optional().describe('Undo it after this time, by default when the recovery phase begins; never later than `recovery.timeout` or the `maxFaultMinutes` of the environment'),
   rolling: z
     .literal(true)
     .optional()
@@ -19,7 +19,7 @@ export const faultBase = z.strictObject({
   overlaps: z
     .literal(true)
     .optional()
-    .describe('Chooses among all that there is: it may hit what other faults of the drill hit, and faults with the same `select` hit the same. By default, each fault hits something else'),
+    .describe('Lets it hit the same targets as other faults of the drill; faults with the same `select` then pick the same ones. By default, each fault gets different targets'),
   select: selectSchema.optional().describe('Its targets'),
 });
 
@@ -28,15 +28,15 @@ export const responseBase = z.strictObject({
   id: identifier.describe('Its name in reports'),
   kind: z.string(),
   after: identifier.describe('The id of the fault that it responds to'),
-  at: duration.optional().describe('How long after that fault it begins: what it takes people, or a program, to notice and to act; by default at once'),
-  for: positiveDuration.optional().describe('Taken back after this time, by default when all faults are undone'),
-  select: selectSchema.optional().describe('What it is about'),
+  at: duration.optional().describe('How long after that fault it begins: the time that people or automation need to notice and act; by default at once'),
+  for: positiveDuration.optional().describe('Undo it after this time, by default when all faults are undone'),
+  select: selectSchema.optional().describe('Its targets'),
 });
 
 /** What all probes have in common; a kind adds its own keys. */
 export const probeBase = z.strictObject({
   kind: z.string(),
-  every: positiveDuration.optional().describe('How often it asks; a slow answer never delays the next question'),
+  every: positiveDuration.optional().describe('How often it checks; a slow answer never delays the next check'),
   timeout: positiveDuration.optional().describe('How long an answer may take before it counts as bad'),
   select: selectSchema.optional().describe('What it watches'),
 });
@@ -48,7 +48,7 @@ const latencyObjective = z
 const errorBudget = z.strictObject({
   slo: percentage.describe('The objective over the window, such as 99.95%'),
   window: positiveDuration.describe('The window of the objective, such as 30d'),
-  spend: percentage.describe('The part of the window\'s error budget that this drill may use up'),
+  spend: percentage.describe('The share of the window\'s error budget that this drill may use up'),
 });
 
 /** The forms of an SLO: each SLO has exactly one. */
@@ -62,24 +62,24 @@ export type SloWindow = (typeof sloWindows)[number];
 export const sloSchema = z
   .strictObject({
     name: z.string().min(1).describe('What must stay true, in words'),
-    formerly: z.string().min(1).optional().describe('Its first name, if it was renamed: baselines, histories, metrics and JUnit files keep following it by that one'),
-    probe: identifier.describe('The probe that tells'),
+    formerly: z.string().min(1).optional().describe('Its original name, if it was renamed: baselines, histories, metrics and JUnit files keep using that one'),
+    probe: identifier.describe('The probe that measures it'),
     always: z.literal(true).optional().describe('Every answer is good'),
     never: z.literal(true).optional().describe('No answer is good'),
-    availability: percentage.optional().describe('At least this part of the answers is good'),
-    longestOutage: duration.optional().describe('From the last good answer to the next it takes no longer than this'),
-    recoversWithin: duration.optional().describe('From each fault until it is good again and stays so, for recovery.stableFor at least'),
+    availability: percentage.optional().describe('At least this share of the answers is good'),
+    longestOutage: duration.optional().describe('The longest allowed gap between two good answers'),
+    recoversWithin: duration.optional().describe('How long it may take after each fault until the probe is good again and stays good for at least recovery.stableFor'),
     from: identifier.optional().describe('With recoversWithin: counts from this fault alone'),
     latency: latencyObjective.optional().describe('How long good answers may take'),
     during: z
       .enum(sloWindows)
       .optional()
-      .describe('fault: from the first injection until all is undone or, of a fault that only kills, its targets are back; recovery: from then on; all: both, as when left out'),
+      .describe('fault: from the first injection until everything is undone or, for a kill, its targets are back; recovery: from then on; all: both (the default)'),
     errorBudget: errorBudget.optional().describe('How much of an error budget the outages may use up'),
-    lossless: z.literal(true).optional().describe('Every event that was acknowledged has arrived; for events'),
-    duplicates: z.int().min(0).optional().describe('At most so many events have arrived once more; for events'),
-    ordered: z.literal(true).optional().describe('Events of one key that were published one after the other have arrived so; for events'),
-    consistent: z.literal(true).optional().describe('The history that the probe has recorded is consistent in the whole run; for etcd-consistency'),
+    lossless: z.literal(true).optional().describe('Every acknowledged event arrived; for an events probe'),
+    duplicates: z.int().min(0).optional().describe('At most this many duplicate deliveries; for an events probe'),
+    ordered: z.literal(true).optional().describe('Events with the same key arrived in the order they were published; for an events probe'),
+    consistent: z.literal(true).optional().describe('The history recorded over the whole run is consistent; for an etcd-consistency probe'),
   })
   .refine((slo) => sloForms.filter((form) => slo[form] !== undefined).length === 1, {
     error: `give exactly one of ${sloForms.join(', ')}`,
@@ -90,10 +90,10 @@ export const sloSchema = z
   })
   .refine((slo) => slo.during === undefined || slo.recoversWithin === undefined, {
     path: ['during'],
-    error: 'recoversWithin has its own: leave it out',
+    error: 'it does not apply to recoversWithin: leave it out',
   });
 
-const parameterValue = z.union([z.string(), z.number(), z.boolean()], { error: 'give a text, a number, or true or false' });
+const parameterValue = z.union([z.string(), z.number(), z.boolean()], { error: 'give a string, a number, or true or false' });
 
 export const parameterSchema = z.strictObject({
   default: parameterValue.optional(),
@@ -101,7 +101,7 @@ export const parameterSchema = z.strictObject({
 });
 
 export const limitsSchema = z.strictObject({
-  zones: z.int().min(0).optional().describe('How many zones may lose all machines of the selected roles, or the network of these'),
+  zones: z.int().min(0).optional().describe('How many zones may lose all machines of the selected roles, or have them cut off'),
   instances: z.int().min(0).optional().describe('How many instances may be hit'),
   groupPercent: share
     .optional()
@@ -114,7 +114,7 @@ export const limitsSchema = z.strictObject({
   bystanders: z
     .array(z.string().min(1))
     .optional()
-    .describe('Roles that may be hit although no fault selects them, such as machines in a subnet that is cut off; `pods` for pods there whose nodes are elsewhere'),
+    .describe('Roles that may be hit although no fault selects them, such as machines in a subnet that is cut off; use `pods` for pods in that subnet whose nodes are elsewhere'),
   pods: z.int().min(0).optional().describe('How many pods may be hit'),
   podsOfWorkload: z
     .union([z.int().min(1), share, z.literal('all')], { error: 'give a number, a percentage such as 50%, or all' })
@@ -124,42 +124,42 @@ export const limitsSchema = z.strictObject({
   namespaces: z
     .array(z.string().min(1))
     .optional()
-    .describe('More namespaces whose pods may be hit, although the environment file does not allow them, such as those on a node that is lost'),
+    .describe('Extra namespaces whose pods may be hit even though the environment file does not list them, such as pods on a lost node'),
   quorumLoss: z.enum(['refuse', 'expected']).default('refuse').describe('`expected` permits an injection that costs etcd its quorum or its writes'),
 });
 
-const oneOrMore = z.union([z.string().min(1), z.array(z.string().min(1)).min(1)], { error: 'give a text, or a list of texts' });
+const oneOrMore = z.union([z.string().min(1), z.array(z.string().min(1)).min(1)], { error: 'give a string, or a list of strings' });
 
-/** A way in which the platform can be wrong so that the drill has to fail: one that can't fail proves nothing. */
+/** A defect of the platform that must make the drill fail. A drill that can't fail proves nothing. */
 const failureSchema = z
   .strictObject({
     sabotage: oneOrMore.describe('What is wrong with the lab, as for firedrill lab sabotage; a list for several at once'),
-    slo: oneOrMore.optional().describe('The SLO that is broken then, by its name; a list where it may be any of them'),
-    undo: identifier.optional().describe("The fault that can't be undone then"),
-    because: oneOrMore.optional().describe('What the report says of the reason, in part; a list where it may be any of them'),
-    recoveryTimeout: positiveDuration.optional().describe('How long the test waits for recovery, where that takes longer than usual to tell'),
+    slo: oneOrMore.optional().describe('The name of the SLO that must break; with a list, any one of them'),
+    undo: identifier.optional().describe("The fault whose undo must fail"),
+    because: oneOrMore.optional().describe('Part of the reason that the report must give; with a list, any one of them'),
+    recoveryTimeout: positiveDuration.optional().describe('How long the test waits for recovery, if the failure takes longer than usual to show'),
   })
-  .refine((failure) => (failure.slo === undefined) !== (failure.undo === undefined), { error: 'give slo or undo, one of the two' });
+  .refine((failure) => (failure.slo === undefined) !== (failure.undo === undefined), { error: 'give either slo or undo' });
 
-/** A drill without the keys that single kinds add; `loadScenario` checks those too. */
+/** A drill without the keys that individual kinds add; `loadScenario` checks those too. */
 export const scenarioSchema = z.strictObject({
   name: identifier.describe('In the catalogue, the name of its file'),
   title: z.string().min(1).describe('What is lost, in one line'),
   why: z.string().min(1).describe('Which requirement this drill proves'),
   tags: z.array(identifier).default([]),
-  lab: z.enum(['specimen', 'none']).optional().describe('specimen: a lab that is made for this drill has linkerd and the services on it. none: no lab can run it. Has no effect elsewhere'),
+  lab: z.enum(['specimen', 'none']).optional().describe('specimen: a lab created for this drill includes linkerd and the services that use it. none: no lab can run it. Has no effect elsewhere'),
   parameters: z.record(identifier, parameterSchema).default({}).describe('Used as $name in place of a value; given with --set name=value'),
   probes: z.record(identifier, probeBase.loose()).describe('What is watched'),
   load: z.record(identifier, loadSchema).optional().describe('Requests that are sent in the background for the whole drill, and not judged'),
   baseline: z
     .strictObject({
-      for: positiveDuration.describe('Every probe is good for this long, or nothing is broken'),
-      within: positiveDuration.default(60_000).describe('How long to wait for that before giving up; when left out 60s, and 6m for faults that act through AWS, which may tell of changes minutes late'),
+      for: positiveDuration.describe('Every probe must be good for this long before any fault is injected'),
+      within: positiveDuration.default(60_000).describe('How long to wait for that before giving up; by default 60s, or 6m for faults that act through AWS, which may report changes minutes late'),
     })
     .describe('What must hold before anything is broken'),
   faults: z.array(faultBase.loose()).describe('What is broken; `[]` to measure what others change, for as long as `observe` says'),
-  respond: z.array(responseBase.loose()).optional().describe('What is done about the faults, as people or a program would do it. It breaks nothing, and is undone as a fault is'),
-  observe: positiveDuration.optional().describe('With `faults: []`: how long is measured while others work, such as `2h`'),
+  respond: z.array(responseBase.loose()).optional().describe('How people or automation would respond to the faults. A response breaks nothing, and is undone like a fault'),
+  observe: positiveDuration.optional().describe('With `faults: []`: how long to measure while others work, such as `2h`'),
   slos: z.array(sloSchema).min(1).describe('What must stay true'),
   abort: z
     .array(z.strictObject({ probe: watched.describe('A probe of the drill, or `wall <name>` for a wall of the environment'), badFor: positiveDuration }))
@@ -169,9 +169,9 @@ export const scenarioSchema = z.strictObject({
   recovery: z.strictObject({
     timeout: positiveDuration.describe('How long to wait for recovery'),
     stableFor: duration.describe('How long everything must be good to count as recovered'),
-    undoTimeout: positiveDuration.optional().describe('How long undoing one fault is tried before a human is called; when left out 60s, and 6m on AWS'),
+    undoTimeout: positiveDuration.optional().describe('How long to retry the undo of a fault before calling for a human; by default 60s, or 6m on AWS'),
   }),
-  failsWhen: z.array(failureSchema).optional().describe('Under which sabotage of the lab this drill has to fail, for its tests. Runs ignore it'),
+  failsWhen: z.array(failureSchema).optional().describe('The lab sabotages under which this drill must fail. Only its tests use this; runs ignore it'),
 });
 
 /** A parameter as it was used in a drill that was loaded. */
@@ -179,7 +179,7 @@ export interface Parameter {
   readonly description: string;
   /** What was set, or else the default. */
   readonly value: string | number | boolean;
-  /** Where its value stands now, such as `faults[0].select.zone`. */
+  /** Where it is used, such as `faults[0].select.zone`. */
   readonly usedAt: readonly string[];
 }
 

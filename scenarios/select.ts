@@ -7,7 +7,7 @@ import { z } from 'zod';
 export type ZoneChoice = string | { readonly any: string };
 
 const zone = z.codec(z.string().min(1), z.custom<ZoneChoice>(), {
-  // Which `any` it is only the loader knows: it fills in the label.
+  // Only the loader knows which `any` this is, and it fills in the label.
   decode: (text) => (text === 'any' ? { any: '' } : text),
   encode: (choice) => (typeof choice === 'string' ? choice : 'any'),
 });
@@ -17,10 +17,10 @@ export const pickWords = ['all', 'minority', 'majority', 'one-per-zone'] as cons
 export type PickWord = (typeof pickWords)[number];
 export type Pick = number | `${number}%` | PickWord;
 
-/** A part of what matches, as a text: `50%`. */
+/** A share of the matches, as a string: `50%`. */
 export const share = z
   .string()
-  // Aborts, as otherwise a text that is no percentage would be told about the pattern only.
+  // Aborts, as otherwise the error for a string that isn't a percentage would only mention the pattern.
   .regex(/^(?:100|[1-9]\d?(?:\.\d{1,3})?|0\.\d{0,2}[1-9])%$/, { error: 'give a percentage such as 50%', abort: true })
   .meta({ id: 'share', description: 'A percentage, more than zero: 50%' }) as unknown as z.ZodType<`${number}%`, `${number}%`>;
 
@@ -31,7 +31,7 @@ const pick = z.union([z.int().min(1), share, z.enum(pickWords)], {
 const matchers = z.record(z.string(), z.string().min(1));
 
 /**
- * The one vocabulary by which every kind of fault and probe says what it means. Each kind takes some of the keys; a drill
+ * The one vocabulary that every kind of fault and probe uses to select its targets. Each kind takes some of the keys; a drill
  * that uses others is refused.
  */
 export const selectSchema = z.strictObject({

@@ -15,42 +15,42 @@ function isPattern(text: string): boolean {
 
 const url = z
   .url({ protocol: /^https?$/, error: 'give an address such as http://payments:8080/health' })
-  .refine((text) => !URL.canParse(text) || (new URL(text).username === '' && new URL(text).password === ''), { error: 'give it without a user and a password: it is in every report' });
+  .refine((text) => !URL.canParse(text) || (new URL(text).username === '' && new URL(text).password === ''), { error: 'leave out the user and password: the URL appears in every report' });
 
-const pattern = z.string().min(1).refine(isPattern, { error: 'give a regular expression of JavaScript' });
+const pattern = z.string().min(1).refine(isPattern, { error: 'give a JavaScript regular expression' });
 
 /** One kind of request, and the answer that it must get. */
 export const requestShape = {
   url: url.describe('The address, such as `http://payments:8080/health`. Redirects are not followed'),
   method: z.enum(['GET', 'POST']).default('GET').describe('The HTTP method'),
-  headers: z.record(z.string().regex(/^[!#$%&'*+.^_`|~\dA-Za-z-]+$/, { error: 'give the name of a header, such as content-type' }), z.string().regex(/^[\t\u0020-\u007e]*$/, { error: 'give printable ASCII' })).default({}).describe('Request headers. They are in the journal: no place for secrets'),
-  body: z.string().optional().describe('What a POST sends. It is in the journal, too'),
+  headers: z.record(z.string().regex(/^[!#$%&'*+.^_`|~\dA-Za-z-]+$/, { error: 'give the name of a header, such as content-type' }), z.string().regex(/^[\t\u0020-\u007e]*$/, { error: 'give printable ASCII' })).default({}).describe('Request headers. They are recorded in the journal, so keep secrets out'),
+  body: z.string().optional().describe('The body of a POST. It is recorded in the journal too'),
   expect: z
     .strictObject({
-      status: z.union([status, z.array(status).min(1)], { error: statusHelp }).default('2xx').describe('The right status, a class of them, or a list'),
-      body: z.string().min(1).optional().describe('A text that the answer must contain'),
-      bodyMatches: pattern.optional().describe('A regular expression that the answer must match'),
+      status: z.union([status, z.array(status).min(1)], { error: statusHelp }).default('2xx').describe('The expected status, a status class, or a list'),
+      body: z.string().min(1).optional().describe('Text that the response must contain'),
+      bodyMatches: pattern.optional().describe('A regular expression that the response must match'),
     })
     .prefault({})
-    .describe('The answer that is right; any other is a failure'),
+    .describe('The expected response; any other is a failure'),
   connection: z.enum(['keep-alive', 'close']).default('keep-alive').describe('`keep-alive` reuses connections; `close` opens a new one for each request'),
   serverName: z.string().min(1).optional().describe('For https: the name on the certificate, if it is not the host of the URL'),
   proxy: z
     .string()
     .regex(/^(?:\[[\da-fA-F:]+\]|[\w.-]+):\d{1,5}$/, { error: 'give a host and a port, such as 10.200.1.20:4140' })
     .optional()
-    .describe('`host:port` of an HTTP proxy that takes whole addresses, as linkerd 1.x does'),
+    .describe('`host:port` of an HTTP forward proxy, such as linkerd 1.x'),
 };
 
-/** Whether what is asked for can go through a proxy that takes whole addresses: https can't. */
+/** Whether a URL can go through a forward proxy: https can't. */
 export const goesThroughProxy = (url: string): boolean => !url.startsWith('https:');
-export const notThroughProxy = 'https does not go through a proxy that takes whole addresses';
+export const notThroughProxy = 'https cannot go through a forward proxy';
 
 export const requestSchema = z.strictObject(requestShape);
 
 const endpoint = z
   .strictObject({ ...requestShape, weight: z.number().positive().default(1).describe('Its share of the load, relative to the other endpoints') })
-  .refine(({ url, proxy }) => proxy === undefined || goesThroughProxy(url), { error: `${notThroughProxy}: ask for http, or leave proxy out`, path: ['proxy'] });
+  .refine(({ url, proxy }) => proxy === undefined || goesThroughProxy(url), { error: `${notThroughProxy}: use http, or leave proxy out`, path: ['proxy'] });
 
 /** A copy of a load's read-only requests that is sent to a second target, whose answers are compared with those of the first. */
 const shadow = z.strictObject({
@@ -65,9 +65,9 @@ const shadow = z.strictObject({
 export const loadSchema = z
   .strictObject({
     rate: rate.describe('How many requests are sent to all endpoints together, such as `200/s`'),
-    ramp: positiveDuration.optional().describe('How long the rate grows evenly from zero; by default it starts in full'),
+    ramp: positiveDuration.optional().describe('How long to ramp up evenly from zero; by default it starts at the full rate'),
     timeout: positiveDuration.default(5_000).describe('How long a request may take'),
-    endpoints: z.record(identifier, endpoint).refine((all) => Object.keys(all).length > 0, { error: 'give at least one' }).describe('The requests that are mixed, each with a name'),
+    endpoints: z.record(identifier, endpoint).refine((all) => Object.keys(all).length > 0, { error: 'give at least one' }).describe('The mix of requests, by name'),
     shadow: shadow.optional().describe('Sends copies of some requests to a second target, and compares the answers'),
   })
   .superRefine(checkShadow);

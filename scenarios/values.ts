@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { durationPattern, durationRemedy, formatDuration, longestDurationMs, parseDuration } from './duration.ts';
 
-// A few documents a process: compiling the schemas to code first would cost more than it saves.
+// A process reads only a few documents, so compiling the schemas first would cost more than it saves.
 z.config({ jitless: true });
 
 const wrongDuration = ({ input }: { input?: unknown }): string => durationRemedy(input);
@@ -27,7 +27,7 @@ const percentageHelp = 'give a percentage from 0% to 100%, such as 99.95%';
 /** A percentage such as `99.95%`, read as a ratio from 0 to 1. */
 export const percentage = z
   .codec(z.string({ error: percentageHelp }).regex(/^\d{1,3}(?:\.\d{1,6})? ?%$/, { error: percentageHelp, abort: true }), z.number(), {
-    // Through a decimal text, so that 99.95% is the number closest to 0.9995 whatever the division makes of it.
+    // Round through a decimal string, so that 99.95% becomes the number closest to 0.9995 despite the division's error.
     decode: (text) => Number((Number.parseFloat(text) / 100).toFixed(8)),
     encode: (ratio) => `${Number((ratio * 100).toFixed(6))}%`,
   })
@@ -47,7 +47,7 @@ export function formatRate(perSecond: number): string {
   return rounded === perSecond ? `${rounded}/s` : `${Number((perSecond * perUnit.m).toFixed(3))}/m`;
 }
 
-/** A rate such as `50/s` or `30/m`, read as a number in a second. */
+/** A rate such as `50/s` or `30/m`, read as a number per second. */
 export const rate = z
   .codec(z.string({ error: rateHelp }).regex(/^\d{1,6}(?:\.\d{1,3})?\/[sm]$/, { error: rateHelp, abort: true }), z.number(), {
     decode: (text) => Number.parseFloat(text) / perUnit[text.at(-1) as keyof typeof perUnit],
@@ -56,7 +56,7 @@ export const rate = z
   .refine((perSecond) => perSecond > 0, { error: 'give more than zero' })
   .meta({ id: 'rate', description: 'A rate with its unit: 50/s, 30/m' });
 
-const identifierHelp = 'give a name of small letters, digits and dashes that starts with a letter';
+const identifierHelp = 'give a name of lower-case letters, digits and dashes that starts with a letter';
 
 /** The name of a drill, a probe, a fault or a parameter. */
 export const identifier = z.string({ error: identifierHelp }).regex(/^[a-z][a-z0-9-]*$/, { error: identifierHelp });

@@ -4,11 +4,11 @@ import { selectSchema, type Select } from './select.ts';
 
 /** What the drill language has to know of a kind of fault or probe. */
 export interface Kind {
-  /** The keys that it adds to those that all have. */
+  /** The keys that it adds to the common ones. */
   readonly schema: z.ZodObject;
   /** The keys of `select` that it takes. */
   readonly selects: readonly string[];
-  /** Of a kind of fault that breaks nothing, but is what is done about others: it stands under `respond`. */
+  /** Marks a response: it breaks nothing, and belongs under `respond`. */
   readonly responds?: true;
   /** Whether a probe records a history, for an SLO `consistent`. */
   readonly records?: true;
@@ -26,17 +26,17 @@ export interface Vocabulary {
 
 const made = new WeakMap<Kind, z.ZodObject>();
 
-/** Those that stand under `faults`, or those that stand under `respond`. */
+/** The kinds that belong under `faults`, or under `respond`. */
 export function kindsUnder(part: 'faults' | 'respond', { faults }: Pick<Vocabulary, 'faults'>): Readonly<Record<string, Kind>> {
   return Object.fromEntries(Object.entries(faults).filter(([, { responds = false }]) => responds === (part === 'respond')));
 }
 
-/** All that a fault or a response of this kind may say. */
+/** The full schema of a fault or response of this kind. */
 export function faultSchema(kind: Kind): z.ZodObject {
   return remember(kind, () => (kind.responds ? responseBase : faultBase).extend({ ...kind.schema.shape, select: selectOf(kind) }));
 }
 
-/** All that a probe of this kind may say. */
+/** The full schema of a probe of this kind. */
 export function probeSchema(kind: Kind): z.ZodObject {
   return remember(kind, () => probeBase.extend({ ...kind.schema.shape, select: selectOf(kind) }));
 }

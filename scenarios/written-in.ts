@@ -1,12 +1,12 @@
-/** By the limits themselves: these go into plans, hashes and journals, where a path of this machine has no place. */
+/** Kept outside the limits, because those go into plans, hashes and journals, where a local path doesn't belong. */
 const files = new WeakMap<object, string>();
 
-/** Remembers in which file the limits of a drill or an environment stand, for messages. */
+/** Remembers which file the limits of a drill or an environment came from, for messages. */
 export function rememberFile(limits: object, file: string): void {
   files.set(limits, file);
 }
 
-/** The file in which these limits stand; undefined where they were made by a program. */
+/** The file that these limits came from; undefined if a program built them. */
 export function writtenIn(limits: object): string | undefined {
   return files.get(limits);
 }

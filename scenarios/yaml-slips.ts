@@ -1,4 +1,4 @@
-/** Spaces that look like one and are none to YAML, as web pages and word processors have them. */
+/** Characters that look like a space but aren't one to YAML, often pasted from web pages and word processors. */
 const odd = '\u00a0\u1680\u2000-\u200a\u202f\u205f\u3000';
 const oddSpace = new RegExp(`[${odd}]`);
 const keyWithOddSpace = new RegExp(`^[${odd}]|:[${odd}]`);
@@ -6,19 +6,19 @@ const atEnds = new RegExp(`(?<![${odd}])[${odd}]+(?= *(?:$|[,\\]}]|# ))`, 'gm');
 const quotes = '“”„‟«»‘’‚‛';
 
 /**
- * What a line looks like where somebody slipped, and what to do about it: the parser only tells what it came to. `said` is what
- * stands there, and is left out where the text may hold secrets.
+ * Common typos and how to fix them: the parser only reports their consequences. `said` is the text before the typo,
+ * and is left out if the file may hold secrets.
  */
 const slips: readonly (readonly [line: RegExp, says: (at: string, said: string) => string])[] = [
   [/^ *(?<at>`{3,}|~{3,})/, (fence) => `${fence} is Markdown, not YAML; remove this line`],
   [new RegExp(`^(?<said>[ \\w.-]*:|[ -]*)(?<at>[${odd}])`), (space, said) => `there is ${spaceName(space)}${said === '' ? '' : ` after "${said}"`}; type an ordinary space`],
   [new RegExp(`^(?<said>[ \\w.-]+)(?<at>[：﹕])`), (colon) => `${colon} is a wide colon; type :`],
-  [/^ *(?<at>[•‣◦–—−]) /, (bullet) => `${bullet} is no dash to YAML; type -`],
-  [new RegExp(`(?:^|[-:,{[]) *(?<at>[${quotes}])`), (quote) => `${quote} is no quote to YAML; type " or '`],
+  [/^ *(?<at>[•‣◦–—−]) /, (bullet) => `${bullet} is not a YAML dash; type -`],
+  [new RegExp(`(?:^|[-:,{[]) *(?<at>[${quotes}])`), (quote) => `${quote} is not a YAML quote; type " or '`],
   [/^(?:- | )*(?<said>[\w.-]+:)(?<at>[^\s/])/, (_, said) => `there is no space after ${said === '' ? 'the colon' : `"${said}"`}; type one`],
 ];
 
-/** A slip in the line that an offset is in. @param quiet nothing of the text is told but the character itself */
+/** A slip in the line that an offset is in. @param quiet quote nothing but the character itself */
 export function slipAt(text: string, offset: number, quiet: boolean): { readonly offset: number; readonly text: string } | undefined {
   const start = text.lastIndexOf('\n', offset - 1) + 1;
   const [line = ''] = text.slice(start).split(/\r?\n/, 1);
@@ -31,27 +31,27 @@ export function slipAt(text: string, offset: number, quiet: boolean): { readonly
   return undefined;
 }
 
-/** Takes spaces that are none to YAML for ordinary ones where those would mean nothing: at the ends of values. Offsets stay. */
+/** Replaces odd spaces with ordinary ones at the ends of values, where they have no meaning. Offsets don't change. */
 export function withoutOddEnds(text: string): string {
   return text.replaceAll(atEnds, (spaces) => ' '.repeat(spaces.length));
 }
 
-/** Names an odd space in a value that is refused, as nobody sees it there. */
+/** Points out an odd space in a rejected value, since it is invisible. */
 export function oddSpaceIn(text: string): string {
   const found = oddSpace.exec(text);
   return found ? `, with ${spaceName(found[0])} in it` : '';
 }
 
-/** Whether a key has an odd space where an ordinary one parts it from what stands around it. */
+/** Whether a key has an odd space where an ordinary one should separate it from its surroundings. */
 export function isKeyWithOddSpace(key: string): boolean {
   return keyWithOddSpace.test(key);
 }
 
-/** A text in typographic quotes without them, as whoever wrote them meant YAML's. */
+/** Strips typographic quotes around a string: the author meant YAML quotes. */
 export function withoutQuotes(text: string): string {
   return /^(?:[“„‟«»]([^“”„‟«»]*)[“”«»]|[‘‚‛]([^‘’‚‛]*)[‘’])$/.exec(text)?.slice(1).find((inner) => inner !== undefined) ?? text;
 }
 
 function spaceName(space: string): string {
-  return /[\u00a0\u202f]/.test(space) ? 'a no-break space' : `a space that is none to YAML (U+${space.codePointAt(0)!.toString(16).toUpperCase()})`;
+  return /[\u00a0\u202f]/.test(space) ? 'a no-break space' : `a space character that YAML does not recognise (U+${space.codePointAt(0)!.toString(16).toUpperCase()})`;
 }

@@ -7,9 +7,9 @@ export interface Finding {
   readonly text: string;
 }
 
-/** A drill's text as plain values, and where each of them stands. */
+/** A drill's text as plain values, and the position of each. */
 export interface YamlTree {
-  /** Maps, lists, texts, numbers, booleans and null; undefined when the text is not YAML at all. */
+  /** Maps, lists, strings, numbers, booleans and null; undefined when the text is not YAML at all. */
   readonly value: unknown;
   readonly findings: readonly Finding[];
   /** The paths (see {@link pathText}) whose value could not be read, with a finding of their own. */
@@ -26,15 +26,15 @@ type Places = Map<string, { key: number; value: number }>;
 /** More than any drill has, and no more than the parser reads within a second, whatever a stranger has put there. */
 export const sizeLimitBytes = 64 * 1024;
 const depthLimit = 32;
-/** Brackets, dashes and keys in one line that open something before the parser is asked at all: far more than a drill has. */
+/** The most brackets, dashes and keys that may open a level in a row, checked before parsing: far more than any drill has. */
 const openingLimit = 200;
 const syntaxFindingLimit = 20;
 /** Keys with a meaning to JavaScript's objects. */
 const forbiddenKeys = new Set(['__proto__', 'constructor', 'prototype']);
 
 /**
- * What nobody sees in a file, and may make it mean something else than it seems to: controls, marks that turn text around, line
- * breaks that editors don't show as such, zero-width characters, tags. Joiners stay: some scripts can't be written without.
+ * Invisible characters that can make a file mean something other than it seems to: controls, bidirectional marks, line
+ * breaks that editors don't show, zero-width characters and tags. Joiners are allowed, as some scripts need them.
  */
 export const unseen =
   // oxlint-disable-next-line no-control-regex -- control characters are what this is about
@@ -50,7 +50,7 @@ export interface YamlOptions {
   readonly what?: string;
   /** The text may hold secrets: no message quotes it. */
   readonly quiet?: boolean;
-  /** What is longer is refused; {@link sizeLimitBytes} when left out. */
+  /** Longer texts are refused; {@link sizeLimitBytes} by default. */
   readonly limitBytes?: number;
 }
 
@@ -130,20 +130,20 @@ function parse(text: string, findings: Finding[], what: string, quiet: boolean):
     resolveKnownTags: false,
     merge: false,
     stringKeys: true,
-    // Looked for while reading: the parser's own search takes quadratic time.
+    // Checked while reading instead: the parser's own search takes quadratic time.
     uniqueKeys: false,
   });
   const causes = new Map<number, Finding>();
   const others: Finding[] = [];
   for (const { pos, message, code } of [...document.errors, ...document.warnings].slice(0, syntaxFindingLimit)) {
     const slip = slipAt(text, pos[0], quiet);
-    // Behind this, the parser quotes the text: somebody may have named a file with secrets.
+    // The rest of the parser's message quotes the text, and the file may be the wrong one and hold secrets.
     const says = ownWords[code] ?? (quiet ? code.toLowerCase().replaceAll('_', ' ') : message.replace(/ in YAML stream: .*$/s, '').replaceAll(/\s+/g, ' '));
-    const found = slip ?? { offset: pos[0], text: `this is not the YAML of ${what.replace(/^the/, quiet ? 'an' : 'a')}: ${says}` };
+    const found = slip ?? { offset: pos[0], text: `${what} is not valid YAML: ${says}` };
     if (slip || code === 'TAB_AS_INDENT') causes.set(found.offset, found);
     else others.push(found);
   }
-  // What the parser makes of the lines behind a slip says nothing new.
+  // Errors on the lines after a typo are only its consequences.
   findings.push(...(causes.size > 0 ? causes.values() : others));
   return document;
 }
@@ -151,16 +151,16 @@ function parse(text: string, findings: Finding[], what: string, quiet: boolean):
 /** What the parser's codes mean, and what to do. */
 const ownWords: Readonly<Record<string, string>> = {
   BAD_DQ_ESCAPE: 'a backslash in double quotes begins an escape that YAML does not have; use single quotes',
-  BAD_SCALAR_START: 'a text that begins with this character must stand in quotes',
+  BAD_SCALAR_START: 'a string that begins with this character must be quoted',
   DUPLICATE_KEY: 'a key is given twice; keep one',
   MISSING_CHAR: 'a quote, bracket, comma or colon is missing',
   MULTIPLE_DOCS: 'there are several documents; give one',
   TAB_AS_INDENT: 'there is a tab in the indentation; type spaces',
-  TAG_RESOLVE_FAILED: 'tags are not allowed; a text that begins with ! must stand in quotes',
+  TAG_RESOLVE_FAILED: 'tags are not allowed; a string that begins with ! must be quoted',
   UNEXPECTED_TOKEN: 'this has no meaning here; is a quote missing?',
 };
 
-/** Turns nodes into plain values and remembers where they stood. */
+/** Turns nodes into plain values and remembers their positions. */
 class Reader {
   readonly #places: Places;
   readonly #findings: Finding[];
@@ -174,13 +174,13 @@ class Reader {
     this.#unreadable = unreadable;
   }
 
-  /** @param keyOffset of the key before the node, or where the node would stand when it is left out */
+  /** @param keyOffset of the key before the node, or where the node would be if it is left out */
   read(node: Node | null, path: Path, keyOffset: number): unknown {
     const offset = node?.range?.[0] ?? keyOffset;
     this.#places.set(pathText(path), { key: keyOffset, value: offset });
     if (path.length > depthLimit) return this.#refuse(path, offset, `is nested too deeply; give at most ${depthLimit} levels`);
     if (node === null) return null;
-    // What repeats itself through aliases can grow without bound; a drill that needs a value twice has parameters.
+    // Aliases can expand without bound; a drill that needs a value twice has parameters.
     if (isAlias(node)) {
       const { quiet } = this.#options;
       return this.#refuse(path, offset, quiet ? 'is an alias; write the value out, in quotes where it begins with *' : `is the alias *${node.source}; write the value out, or use a parameter`);
@@ -194,7 +194,7 @@ class Reader {
       if (hidden) return this.#refuse(path, offset, `has an invisible character, ${codeOf(hidden[0])}; remove it`);
       return node.type === 'PLAIN' && typeof node.value === 'string' ? withoutQuotes(node.value) : node.value;
     }
-    return this.#refuse(path, offset, 'is not a plain text, number, true or false');
+    return this.#refuse(path, offset, 'is not a plain string, number, true or false');
   }
 
   #readMap(items: readonly Pair<Node, Node | null>[], path: Path, offset: number): Record<string, unknown> {
@@ -203,7 +203,7 @@ class Reader {
       const keyOffset = keyNode.range?.[0] ?? offset;
       const key = isScalar(keyNode) && isPlain(keyNode.value) ? String(keyNode.value ?? '') : undefined;
       const childPath = [...path, key ?? '?'];
-      if (key === undefined) this.#refuse(childPath, keyOffset, 'is a key that is not a plain text');
+      if (key === undefined) this.#refuse(childPath, keyOffset, 'is a key that is not a plain string');
       else if (unseen.test(key)) this.#refuse([...path, '?'], keyOffset, 'is a key with an invisible character; remove it');
       else if (isKeyWithOddSpace(key)) this.#refuse([...path, '?'], keyOffset, 'is a key with a no-break space or the like; type an ordinary space');
       else if (forbiddenKeys.has(key)) this.#refuse(childPath, keyOffset, 'is not allowed as a key');

@@ -73,19 +73,19 @@ describe('loading a suite', () => {
     ['a missing unit', 'within: 2h', 'within: 2', ['4:9 within is 2; its unit is missing; write 2ms, 2s or 2m']],
     ['too many repeats', 'repeat: 3', 'repeat: 500', ['16:13 drills[1].repeat is 500; give at most 50']],
     ['no percentage', '25%', '0.25', ['17:13 drills[1].slower is 0.25; give a percentage from 0% to 100%, such as 99.95%']],
-    ['a platform that is two', '{ lab: frankfurt }', '{ lab: a, env: b }', ['7:14 environments.frankfurt is a mapping of lab, env; give env or lab, one of the two']],
+    ['a platform that is two', '{ lab: frankfurt }', '{ lab: a, env: b }', ['7:14 environments.frankfurt is a mapping of lab, env; give either env or lab']],
     ['an environment that is not there', 'in: ireland', 'in: irland', ['10:9 drills[0].in is "irland"; did you mean ireland? (environments: ireland, frankfurt)', '18:15 nothing']],
-    ['two drills of one name', 'id: frankfurt-zone', 'id: etcd-leader-loss', ['12:5 drills[1] is "etcd-leader-loss", as drills[0] is; give one of them an id of its own']],
+    ['two drills of one name', 'id: frankfurt-zone', 'id: etcd-leader-loss', ['12:5 drills[1] is "etcd-leader-loss", the same as drills[0]; give one of them an id of its own']],
     ['a drill after one that is not there', '[etcd-member-loss]', '[etcd-member-los]', ['18:13 drills[1].after[0] is "etcd-member-los"; did you mean etcd-member-loss? (drills of this suite: etcd-leader-loss, frankfurt-zone, etcd-member-loss)']],
-    ['a drill after itself', '[etcd-member-loss]', '[frankfurt-zone]', ['18:13 drills[1].after[0] is "frankfurt-zone"; give another drill: this is itself']],
-    ['a circle', '{ drill: etcd-member-loss, in: frankfurt }', '{ drill: etcd-member-loss, in: frankfurt, after: [frankfurt-zone] }', ['18:12 drills[1].after makes a circle, frankfurt-zone after etcd-member-loss after frankfurt-zone; leave one of them out']],
+    ['a drill after itself', '[etcd-member-loss]', '[frankfurt-zone]', ['18:13 drills[1].after[0] is "frankfurt-zone"; a drill cannot refer to itself']],
+    ['a circle', '{ drill: etcd-member-loss, in: frankfurt }', '{ drill: etcd-member-loss, in: frankfurt, after: [frankfurt-zone] }', ['18:12 drills[1].after forms a cycle, frankfurt-zone after etcd-member-loss after frankfurt-zone; leave one of them out']],
     [
       'drills beside each other in one environment',
       'beside: [etcd-leader-loss]',
       'beside: [etcd-member-loss]',
-      ['19:14 drills[1].beside[0] is "etcd-member-loss", and both run in environment frankfurt, which is locked for one drill at a time: what one breaks the other would measure; give one of them another environment with "in", or leave it out'],
+      ['19:14 drills[1].beside[0] is "etcd-member-loss", and both run in environment frankfurt, which is locked for one drill at a time: each would measure the other\'s faults; give one of them another environment with "in", or leave it out'],
     ],
-    ['a glob that is none', 'terraform/vpc/**', '/terraform/[a-z]', ['24:5 gate.paths./terraform/[a-z] is not a glob that firedrill understands; write it from the top of the repository, with *, **, ? and {a,b}']],
+    ['a glob that is none', 'terraform/vpc/**', '/terraform/[a-z]', ['24:5 gate.paths./terraform/[a-z] is not a glob that firedrill understands; write it relative to the repository root, with *, **, ? and {a,b}']],
     ['no drills', good.slice(good.indexOf('drills:'), good.indexOf('gate:')), 'drills: []\n', ['8:9 drills is an empty list; give at least 1']],
   ];
   for (const [what, from, to, problems] of cases) {
@@ -103,7 +103,7 @@ describe('loading a suite', () => {
 
   it('refuses what is no suite in one line', () => {
     assert.deepEqual(problemsOf('- a\n'), ['1:1 the suite is a list of 1; give a mapping with name and drills']);
-    assert.match(problemsOf('a: b: c\n')[0]!, /^1:\d+ this is not the YAML of a suite/);
+    assert.match(problemsOf('a: b: c\n')[0]!, /^1:\d+ the suite is not valid YAML/);
     assert.deepEqual(problemsOf(''), ['1:1 the file is empty; give a suite']);
   });
 });

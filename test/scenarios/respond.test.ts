@@ -35,9 +35,9 @@ describe('what a drill does about its faults', () => {
 
   const wrong: readonly (readonly [what: string, text: string, problem: string])[] = [
     ['responds to no fault', withResponse('{ id: away, kind: shift, after: zon, select: { zone: a } }'), 'respond[0].after is "zon"; did you mean zone? (faults: zone, extra)'],
-    ['responds to nothing', withResponse('{ id: away, kind: shift, select: { zone: a } }'), 'respond[0].after is missing; give a name of small letters, digits and dashes that starts with a letter'],
-    ['draws a zone of its own', withResponse('{ id: away, kind: shift, after: zone, select: { zone: any } }'), 'respond[0].select.zone is any, and no fault draws that zone; give the parameter by which the fault selects its own, such as $zone'],
-    ['has the name of a fault', withResponse('{ id: zone, kind: shift, after: zone, select: { zone: a } }'), 'respond[0].id is "zone", as faults[0].id is; give another'],
+    ['responds to nothing', withResponse('{ id: away, kind: shift, select: { zone: a } }'), 'respond[0].after is missing; give a name of lower-case letters, digits and dashes that starts with a letter'],
+    ['draws a zone of its own', withResponse('{ id: away, kind: shift, after: zone, select: { zone: any } }'), 'respond[0].select.zone is any, and no fault draws that zone; use the same parameter as the fault, such as $zone'],
+    ['has the name of a fault', withResponse('{ id: zone, kind: shift, after: zone, select: { zone: a } }'), 'respond[0].id is "zone", the same as faults[0].id; give another'],
     ['breaks something', withResponse('{ id: away, kind: instance-terminate, after: zone }'), 'respond[0].kind is "instance-terminate"; it breaks something: put it under faults'],
     ['responds under faults', goodDrill.replace('id: extra, kind: instance-terminate', 'id: extra, kind: shift'), 'faults[1].kind is "shift"; it breaks nothing: put it under respond'],
     ['is of no kind', withResponse('{ id: away, kind: shif, after: zone }'), 'respond[0].kind is "shif"; did you mean shift? (kinds of response: shift)'],

@@ -55,7 +55,7 @@ describe('probe http', () => {
     { spec: { via: 'node-local', select: { names: ['nobody'] } }, says: /matches no node/ },
     { spec: { via: 'node-local', rate: '20/s' }, says: /every is 100ms, and .* for each of 3 nodes is less than a request in each; give every 150ms or more/ },
     { spec: { rate: '2/s' }, says: /every is 100ms, and 2\/s is less than a request in each; give every 500ms or more/ },
-    { spec: { url: 'https://payments/', via: 'node-local' }, says: /https does not go through a proxy/ },
+    { spec: { url: 'https://payments/', via: 'node-local' }, says: /https cannot go through a forward proxy/ },
     { spec: { via: 'node-local', proxy: '10.0.0.1:1' }, says: /leave proxy out/ },
     { spec: { select: { names: ['node-1'] } }, says: /select means the nodes of via: node-local/ },
   ]) {

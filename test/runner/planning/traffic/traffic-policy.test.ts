@@ -106,10 +106,10 @@ describe('a drill that sends requests', () => {
     { shadow: '{ to: http://shop-next, of: [read, buy] }', says: /load\.shop\.shadow\.of\[1\] is "buy"; it sends POST, which may change something: give endpoints that send GET/ },
     { shadow: '{ to: http://shop-next, of: [raed] }', says: /load\.shop\.shadow\.of\[0\] is "raed"; give the name of an endpoint: read, near, buy/ },
     { shadow: '{ to: http://shop-next, of: [] }', says: /load\.shop\.shadow\.of is .*; give at least 1/ },
-    { shadow: '{ to: https://shop-next, of: [near] }', says: /load\.shop\.shadow\.of\[0\] is "near"; it goes through a proxy, and https does not/ },
+    { shadow: '{ to: https://shop-next, of: [near] }', says: /load\.shop\.shadow\.of\[0\] is "near"; it goes through a proxy, and https cannot/ },
     { shadow: '{ to: "http://shop-next/?a=1", of: [read] }', says: /load\.shop\.shadow\.to is .*; give it without \? and #/ },
-    { shadow: '{ to: "http://me:secret@shop-next", of: [read] }', says: /give it without a user and a password/ },
-    { shadow: '{ to: http://shop-next, of: [read], normalise: ["("] }', says: /load\.shop\.shadow\.normalise\[0\] is "\("; give a regular expression/ },
+    { shadow: '{ to: "http://me:secret@shop-next", of: [read] }', says: /leave out the user and password/ },
+    { shadow: '{ to: http://shop-next, of: [read], normalise: ["("] }', says: /load\.shop\.shadow\.normalise\[0\] is "\("; give a JavaScript regular expression/ },
   ]) {
     it(`is told what is wrong with shadow: ${shadow}`, () => {
       assert.throws(() => load(pay, shadowed(shadow)), (error: Error) => says.test(error.message) || assert.fail(error.message));
@@ -119,10 +119,10 @@ describe('a drill that sends requests', () => {
   for (const { probe, says } of [
     { probe: '{ kind: http }', says: /pay\.yaml:4:\d+ probes\.pay\.url is missing; give an address such as/ },
     { probe: '{ kind: http, url: ftp://x/ }', says: /probes\.pay\.url is "ftp:\/\/x\/"; give an address such as/ },
-    { probe: '{ kind: http, url: "http://me:secret@x/" }', says: /give it without a user and a password/ },
+    { probe: '{ kind: http, url: "http://me:secret@x/" }', says: /leave out the user and password/ },
     { probe: '{ kind: http, url: http://x/, rate: 50 }', says: /probes\.pay\.rate is 50; give a rate with its unit, such as 50\/s/ },
     { probe: '{ kind: http, url: http://x/, expect: { status: 20 } }', says: /probes.pay.expect.status is 20; give at least 200/ },
-    { probe: '{ kind: http, url: http://x/, expect: { bodyMatches: "(" } }', says: /give a regular expression/ },
+    { probe: '{ kind: http, url: http://x/, expect: { bodyMatches: "(" } }', says: /give a JavaScript regular expression/ },
     { probe: '{ kind: http, url: http://x/, proxy: nowhere }', says: /give a host and a port/ },
   ]) {
     it(`is told what is wrong with ${probe}`, () => {
