@@ -9,27 +9,27 @@ export const approvalSchema = z.union(
   [
     z.boolean(),
     z.strictObject({
-      signers: z.string().min(1).optional().describe('Who may approve: a file of allowed signers, as git and `ssh-keygen` have it. Then only a signature counts'),
-      validHours: z.number().positive().max(168).default(usualHours).describe("How long a plan's approval holds"),
-      drillDays: z.number().positive().max(mostDrillDays).optional().describe('Approvals of a whole drill count too, whatever it selects, for so many days. Gates and schedules need them; left out: only plans are approved'),
-      folder: z.string().min(1).optional().describe('Where approvals are written and looked for; beside the runs when left out'),
+      signers: z.string().min(1).optional().describe('Who may approve: an allowed signers file, in the format of git and `ssh-keygen`. If set, approvals must be signed'),
+      validHours: z.number().positive().max(168).default(usualHours).describe("How long a plan's approval is valid"),
+      drillDays: z.number().positive().max(mostDrillDays).optional().describe('Also accept approvals of a whole drill, whatever it selects, for this many days. Gates and schedules need them; by default only plans can be approved'),
+      folder: z.string().min(1).optional().describe('Where approvals are stored; by default next to the runs'),
     }),
   ],
-  { error: 'give true, or a map with signers, validHours, drillDays and folder, each of which may be left out' },
+  { error: 'give true, or a map with signers, validHours, drillDays and folder, all of them optional' },
 );
 
 export interface ApprovalRule {
-  /** The file of allowed signers; undefined: no signature is asked for. */
+  /** The file of allowed signers; undefined: no signature is required. */
   readonly signers: string | undefined;
-  /** How long the approval of a plan holds. */
+  /** How long a plan's approval is valid. */
   readonly validMs: number;
-  /** How long that of a drill holds, whatever it selects; undefined: it doesn't count. */
+  /** How long a drill's approval is valid, whatever it selects; undefined: such approvals aren't accepted. */
   readonly drillValidMs: number | undefined;
   /** Where approvals are kept; undefined: beside the runs. */
   readonly folder: string | undefined;
 }
 
-/** What an approval must be in this environment; undefined where none is asked for. */
+/** The requirements for an approval in this environment; undefined if none is needed. */
 export function approvalRule({ requireApproval = false }: { readonly requireApproval?: z.output<typeof approvalSchema> | undefined }): ApprovalRule | undefined {
   if (requireApproval === false) return undefined;
   const { signers, validHours, drillDays, folder } = requireApproval === true ? { validHours: usualHours } : requireApproval;

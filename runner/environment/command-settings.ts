@@ -5,7 +5,7 @@ import { identifier, positiveDuration } from '../../scenarios/values.ts';
 import { hashOf } from '../core/index.ts';
 import { scriptDigests } from './scripts.ts';
 
-/** Arguments that stand for what a drill selects. In a longer text they could become code of a shell. */
+/** Placeholders for what a drill selects. Inside a longer argument they could be run as shell code. */
 const standIns = ['$names', '$ids'] as const;
 
 const words = z
@@ -13,24 +13,24 @@ const words = z
   .min(1)
   .refine(([program]) => program !== undefined && program !== '' && !standIns.some((one) => one === program), { error: 'give a program first, then its arguments' });
 
-/** Commands that drills may run, each by its name: a drill can say no more than that. */
+/** The commands that drills may run, by name: a drill can give only the name. */
 export const commandsSchema = z.record(
   identifier,
   z
     .strictObject({
-      run: words.describe('The program and its arguments, without a shell. `$names` and `$ids` are those of what the drill selects, an argument each'),
-      undo: words.optional().describe('Undoes what `run` did. It may run twice, and also after a `run` that broke off'),
-      inForce: words.optional().describe('Only checks: ends with 0 while what `run` did is in force, else with 1. It proves the effect and the undo'),
+      run: words.describe('The program and its arguments, without a shell. `$names` and `$ids` expand to the targets that the drill selects, one argument each'),
+      undo: words.optional().describe('Undoes what `run` did. It may run twice, and also after an interrupted `run`'),
+      inForce: words.optional().describe('A read-only check: exits with 0 while the effect of `run` lasts, otherwise with 1. It verifies the effect and the undo'),
       timeout: positiveDuration.default(60_000).describe('How long each of them may take'),
       hits: selectSchema
         .omit({ zone: true, notZone: true, pick: true })
         .extend({ zone: z.string().min(1).optional().describe('A zone such as `eu-west-1a`') })
         .optional()
-        .describe('What it hits, as under `select` in a drill, for the limits. For a command without `$names` and `$ids`'),
+        .describe('What it hits, written like `select` in a drill, so that the limits apply. Only for a command without `$names` and `$ids`'),
       folder: z.string().min(1).optional().describe('Where it runs; by default the folder of this file'),
     })
-    .refine(({ run, hits }) => hits === undefined || !takesTargets(run), { path: ['hits'], error: 'it hits what a drill selects, as it takes $names or $ids: leave hits out' })
-    .refine(({ run, undo = [], inForce = [] }) => takesTargets(run) || !takesTargets([...undo, ...inForce]), { path: ['run'], error: 'it has neither $names nor $ids, and undo or inForce has' }),
+    .refine(({ run, hits }) => hits === undefined || !takesTargets(run), { path: ['hits'], error: 'it takes $names or $ids, so it hits what a drill selects: remove hits' })
+    .refine(({ run, undo = [], inForce = [] }) => takesTargets(run) || !takesTargets([...undo, ...inForce]), { path: ['run'], error: 'undo or inForce uses $names or $ids, but run does not' }),
 );
 
 export type CommandSettings = z.output<typeof commandsSchema>[string];
@@ -47,15 +47,15 @@ export function withTargets(command: readonly string[], targets: readonly { read
 
 type Commands = Readonly<Record<string, CommandSettings>>;
 
-/** Beside the commands, which go into journals as the file's language has them. */
+/** Kept apart from the commands, which go into journals in the file's own format. */
 const digests = new WeakMap<CommandSettings, { readonly whenRead: string; readonly now: () => Promise<string> }>();
 
-/** Stands for all that a command would run, its scripts included. The same in every checkout, wherever that is. */
+/** A digest of everything a command would run, including its scripts. The same in every checkout, wherever that is. */
 export function commandDigest(command: CommandSettings): string {
   return digests.get(command)?.whenRead ?? hashOf(command, 64);
 }
 
-/** Whether a script of a command is another one by now than when its file was read, and so than what was planned and approved. */
+/** Whether a command's scripts have changed since the file was read, and so differ from what was planned and approved. */
 export async function hasChangedScripts(command: CommandSettings): Promise<boolean> {
   const digest = digests.get(command);
   return digest !== undefined && (await digest.now()) !== digest.whenRead;
@@ -64,7 +64,7 @@ export async function hasChangedScripts(command: CommandSettings): Promise<boole
 /**
  * Commands run in the folder of their file, wherever firedrill was started: an undo may come from elsewhere.
  *
- * @param written the same as they stand in the file, with relative paths
+ * @param written the same as written in the file, with relative paths
  */
 export async function inOwnFolder(commands: Commands, written: Commands, file: string): Promise<Commands> {
   const placed = Object.entries(commands).map(async ([name, settings]) => {

@@ -11,7 +11,7 @@ import { eachValue } from './each-value.ts';
 import { isSecret, isSecretPlace, resolveValues, type ValueSources } from './environment-values.ts';
 import { environmentSchema, type Environment } from './environment.ts';
 
-/** It may list thousands of machines, and comes from who runs the drills. */
+/** It may list thousands of machines, and comes from whoever runs the drills. */
 export const environmentLimitBytes = 1024 * 1024;
 
 /**
@@ -31,9 +31,9 @@ export async function readEnvironment(file: string, sources: ValueSources): Prom
 }
 
 /**
- * Takes the text of an environment file: values from variables and files put in, paths absolute, and all secrets in it hidden from now on.
+ * Parses an environment file: fills in values from variables and files, makes paths absolute, and masks its secrets from now on.
  *
- * @param file where it stands: paths in it begin in its folder
+ * @param file its location: paths in it are relative to its folder
  * @throws ScenarioError with all problems, each with line and column; no message shows a secret
  */
 export async function parseEnvironment(text: string, file: string, sources: ValueSources): Promise<Environment> {
@@ -41,7 +41,7 @@ export async function parseEnvironment(text: string, file: string, sources: Valu
   const findings: Finding[] = [...tree.findings];
   const reported = new Set<string>();
   const report: Report = (path, of, message) => {
-    // What follows from a value that could not be had says nothing new.
+    // Errors that follow from an unresolved value add nothing.
     const first = !reported.has(pathText(path)) && !tree.unreadable.has(pathText(path));
     if (first) findings.push({ offset: tree.offsetOf(path, of), text: message });
     reported.add(pathText(path));
@@ -59,7 +59,7 @@ export async function parseEnvironment(text: string, file: string, sources: Valu
     refuseSecretNames(environment, sources, report);
     refuseSecretAddresses(environment, report);
     if (branchCopyAround(environment.lock?.file ?? '') !== undefined) {
-      report(['lock', 'file'], 'value', "lock.file is relative, so with --env-from each commit would have a lock and a hold of its own; give an absolute path, or lock.lease");
+      report(['lock', 'file'], 'value', "lock.file is relative, so with --env-from each commit would have its own lock and hold; give an absolute path, or lock.lease");
     }
   }
   if (findings.length > 0) throw refusalOf(file, tree, findings, (said) => sources.mask.text(said));
@@ -68,7 +68,7 @@ export async function parseEnvironment(text: string, file: string, sources: Valu
   return commands ? { ...environment!, commands: await inOwnFolder(commands, (tree.value as Environment).commands!, file) } : environment!;
 }
 
-/** A run is told from others, and undone after a crash, by what names its platform: that must be readable in its journal. */
+/** The values that name the platform identify a run and are needed to undo it after a crash, so they must be readable in its journal. */
 function refuseSecretNames({ name, aws, etcd, kubernetes }: Environment, { mask }: ValueSources, report: Report): void {
   const names: [path: Path, value: string | undefined][] = [
     [['name'], name],
@@ -81,21 +81,21 @@ function refuseSecretNames({ name, aws, etcd, kubernetes }: Environment, { mask 
   ];
   for (const [path, value] of names) {
     if (value === undefined || mask.text(value) === value) continue;
-    report(path, 'value', `${pathText(path)} has one of this file's secrets in it, so neither can be hidden; change one of the two`);
+    report(path, 'value', `${pathText(path)} contains one of this file's secrets, so neither can be masked; change one of the two`);
   }
 }
 
-/** Addresses are in every report and error: they are no place for a password. */
+/** Addresses appear in every report and error, so they must not contain a password. */
 function refuseSecretAddresses(environment: Environment, report: Report): void {
   eachValue(environment, (value, path) => {
     if (typeof value !== 'string' || isSecret(path)) return;
     const key = pathText(path);
     const address = URL.parse(value);
-    // A command is recorded to be run again by an undo, so it can't be masked.
+    // A command is recorded so that an undo can run it, so it can't be masked.
     if (path[0] === 'commands') {
-      if (withoutPasswords(value) !== value) report(path, 'value', `${key} has a password or a key in an address; let a shell take it from a variable: [sh, -c, 'program "https://user:$PASSWORD@host"']`);
+      if (withoutPasswords(value) !== value) report(path, 'value', `${key} has a password or a key in an address; have a shell read it from a variable: [sh, -c, 'program "https://user:$PASSWORD@host"']`);
     } else if (address && address.username + address.password !== '') {
-      report(path, 'value', `${key} has a user or a password in it; give the address alone${path[0] === 'etcd' ? ', and etcd.username and etcd.password' : ''}`);
+      report(path, 'value', `${key} contains a user or a password; give only the address${path[0] === 'etcd' ? ', and etcd.username and etcd.password' : ''}`);
     }
   });
 }

@@ -7,24 +7,24 @@ import { pathText, type Path } from '../../scenarios/yaml-tree.ts';
 import { whyNotMaskable, type Mask } from '../core/index.ts';
 import { inCluster } from './environment.ts';
 
-/** What an environment file may take from outside, and where what is taken goes to. */
+/** Where an environment file may get outside values from, and the mask that hides them. */
 export interface ValueSources {
   /** The environment's variables, which only the command line reads. */
   readonly variables: Readonly<Record<string, string | undefined>>;
   readonly mask: Mask;
 }
 
-/** Secrets: these are never shown, and may come from a variable or a file. `*` is a name that the file gives. */
+/** Secrets: these are never shown, and may come from a variable or a file. `*` stands for a name chosen in the file. */
 const secrets = new Set(['aws.credentials.secretAccessKey', 'aws.credentials.sessionToken', 'etcd.password', 'events.nats.password', 'events.nats.token', 'events.kafka.sasl.password', 'prometheus.token', 'datadog.apiKey', 'datadog.appKey', 'notify.webhooks.*.secret', 'notify.webhooks.*.token', 'notify.slack.*.token', 'opentelemetry.headers.*']);
-/** Who we are there: shown when it is written out, and may come from a variable or a file. */
+/** Identities: shown if written literally, and may come from a variable or a file. */
 const identities = new Set(['aws.credentials.accessKeyId', 'etcd.username', 'events.nats.username', 'events.kafka.sasl.username']);
-/** Paths, from the folder of the environment file; may come from a variable. */
+/** Paths, relative to the folder of the environment file; may come from a variable. */
 const paths = new Set(['etcd.tls.ca', 'etcd.tls.cert', 'etcd.tls.key', 'events.nats.tls.ca', 'events.nats.tls.cert', 'events.nats.tls.key', 'events.nats.credentials', 'events.kafka.tls.ca', 'events.kafka.tls.cert', 'events.kafka.tls.key', 'kubernetes.kubeconfig', 'kubernetes.auditLog', 'traffic.ca', 'signingKey', 'reach.ssh.config', 'lock.file', 'requireApproval.signers', 'requireApproval.folder']);
-/** Who may approve, and what keeps a second run out, must not change with the shell. */
+/** The approvers and the lock must not depend on the shell. */
 const pathsFromVariables = new Set([...paths].filter((path) => path !== 'lock.file' && !path.startsWith('requireApproval.')));
 
 const reference = /^\$\{(env|file):([^{}]*)\}$/;
-/** A file with a secret is a line; more than this is another file. */
+/** A secret is one line; anything larger than this is the wrong file. */
 const secretLimitBytes = 64 * 1024;
 
 /** Where a command runs, and programs that are named by a path. */
@@ -32,22 +32,22 @@ function isPath(where: string, value: string): boolean {
   return paths.has(where) || /^commands\.[^.]+\.folder$/.test(where) || (/^commands\.[^.]+\.\w+\[0\]$/.test(where) && value.includes('/'));
 }
 
-/** Whether a value may come from a variable or from a file there. `*` is a name that the file gives. */
+/** Whether the value at this place may come from a variable or a file. `*` stands for a name chosen in the file. */
 export function takesReference(place: string): boolean {
   return secrets.has(place) || identities.has(place);
 }
 
-/** A place with `*` for the names that the file gives. */
+/** A place with `*` for the names chosen in the file. */
 function kindOfPlace(where: string): string {
   return where.replace(/^(notify\.(?:webhooks|slack))\.[^.]+\./, '$1.*.').replace(/^(opentelemetry\.headers)\..+$/, '$1.*');
 }
 
-/** Whether it is a secret that stands there. */
+/** Whether the value at this path is a secret. */
 export function isSecret(path: Path): boolean {
   return secrets.has(kindOfPlace(pathText(path)));
 }
 
-/** Whether what stands there, or below, may be a secret and is never shown: also where somebody put it one level off, or mistyped a key. */
+/** Whether the value at or below this path may be a secret and must never be shown, even if it is one level off or its key is mistyped. */
 export function isSecretPlace(path: Path): boolean {
   const text = pathText(path);
   const within = ['aws.credentials', 'opentelemetry.headers', ...secrets].some((secret) => text === secret || text.startsWith(`${secret}.`) || text.startsWith(`${secret}[`));
@@ -55,11 +55,11 @@ export function isSecretPlace(path: Path): boolean {
 }
 
 /**
- * Puts the values of `${env:NAME}` and `${file:path}` in their places, and has the mask hide them, as well as the secrets that are written
- * out. A text that begins with `$${` is meant to begin with `${`. The value itself is never in a message.
+ * Substitutes `${env:NAME}` and `${file:path}`, and masks their values along with any literal secrets. A leading `$${` stands for a literal `${`.
+ * Messages never contain the value itself.
  *
- * @param file the environment file: its folder is where paths begin
- * @returns the environment with all values, null where one could not be had; paths absolute
+ * @param file the environment file: paths are relative to its folder
+ * @returns the environment with all values, null where one could not be resolved; paths absolute
  */
 export async function resolveValues(environment: unknown, file: string, { variables, mask }: ValueSources, report: Report): Promise<unknown> {
   const resolveValue = async (value: unknown, path: Path): Promise<unknown> => {
@@ -82,25 +82,25 @@ export async function resolveValues(environment: unknown, file: string, { variab
     const fail = (why: string): undefined => void report(path, 'value', `${where} ${why}`);
     const fromFiles = takesReference(kindOfPlace(where));
     if (source === undefined || name === '') {
-      return fail(`begins with \${; give \${env:NAME} or \${file:path}, which stand alone, or begin the text with $\${ where it is meant as it is`);
+      return fail(`begins with \${; give \${env:NAME} or \${file:path} as the whole value, or begin the text with $\${ if you mean it literally`);
     }
     if (!fromFiles && !(source === 'env' && pathsFromVariables.has(where))) {
       const what = [...secrets, ...identities, ...(source === 'env' ? pathsFromVariables : [])];
-      return fail(`is ${text}; write it out: what says which platform this is must not change with the shell or a file (\${${source}:…} is for ${what.join(', ')})`);
+      return fail(`is ${text}; give a literal value: the identity of the platform must not depend on the shell or a file (\${${source}:…} is for ${what.join(', ')})`);
     }
     if (source === 'file') return fromFile(name, fail, text);
     const value = Object.hasOwn(variables, name) ? variables[name] : undefined;
-    if (value === undefined) return fail(`is ${text}, and the variable ${name} is not set; set it, or write another`);
-    if (value.trim() === '') return fail(`is ${text}, and the variable ${name} is empty`);
+    if (value === undefined) return fail(`is ${text}, but the variable ${name} is not set; set it, or use another`);
+    if (value.trim() === '') return fail(`is ${text}, but the variable ${name} is empty`);
     return { value, from: text };
   };
 
   const fromFile = async (name: string, fail: (why: string) => undefined, text: string): Promise<{ value: string; from: string } | undefined> => {
     try {
       const value = (await readText(absolute(name, file), secretLimitBytes)).replace(/\r?\n$/, '');
-      return value.trim() === '' ? fail(`is ${text}, and that file is empty`) : { value, from: text };
+      return value.trim() === '' ? fail(`is ${text}, but that file is empty`) : { value, from: text };
     } catch (error) {
-      if (error instanceof FileRefused) return fail(`is ${text}, and that file ${error.message}`);
+      if (error instanceof FileRefused) return fail(`is ${text}, but that file ${error.message}`);
       throw error;
     }
   };
@@ -114,7 +114,7 @@ export async function resolveValues(environment: unknown, file: string, { variab
   return resolveValue(environment, []);
 }
 
-/** A path of an environment file: `~/` is the home folder, and others begin in the folder of that file. */
+/** Resolves a path in an environment file: `~/` is the home folder, and other paths are relative to that file's folder. */
 function absolute(path: string, file: string): string {
   return path.startsWith('~/') ? join(homedir(), path.slice(2)) : resolve(dirname(file), path);
 }

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { rate } from '../../scenarios/values.ts';
 
-/** The part `etcd` of an environment file. Endpoints and the cluster's id are taken as etcdctl takes and prints them. */
+/** The `etcd` section of an environment file. Endpoints and the cluster id are accepted in the forms that etcdctl takes and prints. */
 export const etcdSchema = z
   .strictObject({
     endpoints: z
@@ -13,10 +13,10 @@ export const etcdSchema = z
       .transform(inHexadecimal)
       .describe('The id of the cluster, as `etcdctl endpoint status -w fields` prints it; checked before anything is touched'),
     prefix: z.string().min(1).default('firedrill/').describe('All keys that drills write begin with this'),
-    maxRate: rate.optional().describe('The limit for all probes `etcd-consistency` together; by default `200/s`'),
+    maxRate: rate.optional().describe('The limit for all `etcd-consistency` probes together; by default `200/s`'),
     tls: z
       .strictObject({
-        ca: z.string().optional().describe('A PEM file with the authority that signed the certificates of the members'),
+        ca: z.string().optional().describe('A PEM file with the CA that signed the member certificates'),
         cert: z.string().optional().describe('A PEM file with the client certificate'),
         key: z.string().optional().describe('A PEM file with its private key'),
       })
@@ -39,11 +39,11 @@ export const etcdSchema = z
     return { ...etcd, endpoints };
   });
 
-/** With its scheme: without one, a member is spoken to over TLS where there are certificates for it. */
+/** Adds a missing scheme: https if certificates are configured, otherwise http. */
 function endpointOf(text: string, hasTls: boolean): string | { readonly problem: string } {
   const scheme = /^(.*?):\/\//.exec(text)?.[1]?.toLowerCase();
   if (scheme !== undefined && scheme !== 'http' && scheme !== 'https') {
-    return { problem: `${scheme}:// is not supported; give http://, https://, or the address alone` };
+    return { problem: `${scheme}:// is not supported; give http://, https://, or just the address` };
   }
   const endpoint = scheme === undefined ? `${hasTls ? 'https' : 'http'}://${text}` : text;
   const hasPort = scheme !== undefined || /:\d+\/?$/.test(text);
@@ -51,7 +51,7 @@ function endpointOf(text: string, hasTls: boolean): string | { readonly problem:
   return { problem: 'give host and port, such as peer-0.example.com:2379, and IPv6 in brackets: [::1]:2379' };
 }
 
-/** What has more than 16 digits can only be decimal. */
+/** An id with more than 16 digits can only be decimal. */
 function inHexadecimal(id: string): string {
   return /^\d{17,}$/.test(id) ? BigInt(id).toString(16) : id.toLowerCase().replace(/^0x/, '');
 }

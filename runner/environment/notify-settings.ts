@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-/** What somebody may be told of, in the order in which it happens. */
+/** The events that can trigger a notification, in the order they happen. */
 export const occasions = ['start', 'abort', 'verdict', 'broken'] as const;
 export type Occasion = (typeof occasions)[number];
 
@@ -11,7 +11,7 @@ const names = z.string().regex(/^[a-z0-9][a-z0-9-]*$/, { error: 'give a name of 
 const address = z.url({ protocol: /^https?$/, error: 'give the address of a receiver, such as https://example.com/hook' });
 const on = z.array(z.enum(occasions)).min(1).default([...occasions]).describe('When a message is sent');
 
-/** Who is told that a run starts, is aborted, how it was judged, and what is not undone. Nobody else is sent anything. */
+/** Who is notified when a run starts, is aborted, gets its verdict or leaves something broken. Nothing is sent to anyone else. */
 export const notifySchema = z.strictObject({
   webhooks: z
     .record(
@@ -22,7 +22,7 @@ export const notifySchema = z.strictObject({
           .string()
           .regex(/^[\w.~%+=&?/-]+$/, { error: "give the last part of the webhook's address" })
           .optional()
-          .describe('The rest of the address, where it has a key in it: added after a `/`, or directly if `url` ends with `=`'),
+          .describe('The rest of the address, if it contains a key: added after a `/`, or directly if `url` ends with `=`'),
         secret: z
           .string()
           .min(fewestSecretCharacters, { error: `give at least ${fewestSecretCharacters} characters` })
@@ -46,7 +46,7 @@ export const notifySchema = z.strictObject({
       }),
     )
     .default({})
-    .describe('Incoming webhooks of Slack, or of what is compatible, each with a name'),
+    .describe('Incoming webhooks for Slack or a compatible service, each with a name'),
   summary: z.boolean().default(true).describe('Whether a CI job shows the report: in its summary on GitHub, in its log on GitLab'),
 });
 

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Environment } from './environment.ts';
 
-/** What tells one platform from another, each with its name for people. */
+/** The values that identify a platform, each with its display name. */
 function identityOf({ name, aws, etcd, kubernetes, enter }: Environment): [what: string, value: unknown][] {
   return [
     ['name', name],
@@ -13,13 +13,13 @@ function identityOf({ name, aws, etcd, kubernetes, enter }: Environment): [what:
   ];
 }
 
-/** The same for the same platform, by whichever file it is named. */
+/** The same for the same platform, whichever file describes it. */
 export function platformKey(environment: Environment): string {
   const platform = JSON.stringify(identityOf(environment).map(([, value]) => value));
   return createHash('sha256').update(platform).digest('hex').slice(0, 16);
 }
 
-/** What makes these two platforms, in words: `etcd.clusterId is cafe, not beef`; undefined when they are one. */
+/** How two platforms differ, in words: `etcd.clusterId is cafe, not beef`; undefined if they are the same. */
 export function differenceOf(environment: Environment, other: Environment): string | undefined {
   const others = new Map(identityOf(other));
   const own = identityOf(environment);

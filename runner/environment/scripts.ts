@@ -7,11 +7,11 @@ const scriptLimitBytes = 1024 * 1024;
 const scriptEnding = /\.(?:(?:ba|z)?sh|py|rb|pl|[cm]?[jt]s)$/;
 
 /**
- * The SHA-256 of the files that a command brings along: its program, and arguments that are scripts, where a relative path names them.
- * Other files are data, which may change at any time, or belong to the machine.
+ * The SHA-256 of the files that belong to a command: its program and any script arguments, if they are given as relative paths. Other files are
+ * either data, which may change at any time, or part of the machine.
  *
  * @param words as they are written
- * @param from where the path of the program begins, and where those of its arguments do
+ * @param from the base folders for the program's path and for its arguments' paths
  */
 export async function scriptDigests([program = '', ...args]: readonly string[], from: { readonly program: string; readonly args: string }): Promise<(string | null)[]> {
   const own = program.includes('/') ? await relativeFile(program, from.program, programLimitBytes) : undefined;

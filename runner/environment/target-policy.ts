@@ -3,7 +3,7 @@ import { z } from 'zod';
 const pattern = z.string().min(1);
 const notEmpty = <T extends object>(value: T): boolean => Object.keys(value).length > 0;
 const wanted = z.record(z.string(), pattern).refine(notEmpty, { error: 'give at least one, or leave it out' });
-const denied = z.record(z.string(), z.union([pattern, z.array(pattern).min(1)], { error: 'give a text or a list of texts, * allowed' })).refine(notEmpty, { error: 'give at least one, or leave it out' });
+const denied = z.record(z.string(), z.union([pattern, z.array(pattern).min(1)], { error: 'give a string or a list of strings, * allowed' })).refine(notEmpty, { error: 'give at least one, or leave it out' });
 const patterns = z.array(pattern).min(1);
 
 /** The keys of an environment file that say what may be hit. */
@@ -15,7 +15,7 @@ export const targetPolicyShape = {
     })
     .refine(notEmpty, { error: 'give tags, labels or both' })
     .optional()
-    .describe('What everything that is hit must carry, all of it; `*` matches any text'),
+    .describe('Tags and labels that a target must have, all of them, to be hit; `*` matches any text'),
   deny: z
     .strictObject({
       namespaces: patterns.optional().describe('Protects the pods and workloads in them'),
@@ -25,5 +25,5 @@ export const targetPolicyShape = {
     })
     .refine(notEmpty, { error: 'give at least one of namespaces, tags, labels, names' })
     .optional()
-    .describe('What is never hit: whatever matches any one entry; `*` matches any text'),
+    .describe('What is never hit: anything that matches at least one entry; `*` matches any text'),
 };

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-/** Where a run is sent as a trace and metrics, by OTLP over HTTP. */
+/** Where a run is sent as a trace and metrics, using OTLP over HTTP. */
 export const telemetrySchema = z.strictObject({
   endpoint: z
     .url({ protocol: /^https?$/, error: 'give the base address of an OTLP/HTTP receiver, such as https://otel.example.com:4318' })

@@ -6,12 +6,12 @@ export const trafficSchema = z.strictObject({
   hosts: z
     .array(z.string().min(1))
     .min(1)
-    .describe('Where requests may go: `payments`, `*.example.com`, or with a port only there: `10.200.1.20:4140`. For a request through a `proxy`, list both. Nodes of `via: node-local` need not be listed'),
+    .describe('Where requests may go: `payments`, `*.example.com`, or limited to one port: `10.200.1.20:4140`. For a request through a `proxy`, list both. Nodes of `via: node-local` need not be listed'),
   maxRate: rate.describe('The limit for all probes and loads of a drill together, such as `500/s`'),
-  maxRequests: z.int().min(1).describe('The limit for the whole drill, if every wait takes as long as it may'),
+  maxRequests: z.int().min(1).describe('The limit for the whole drill, assuming that every wait runs to its timeout'),
   urls: z
     .array(z.url({ protocol: /^https?$/ }))
     .optional()
-    .describe('What `firedrill during` and `firedrill observe` ask when nothing else is named, such as `https://shop.staging.example.com/health`'),
-  ca: z.string().min(1).optional().describe("A PEM file with the authorities to trust for https; by default Node's own"),
+    .describe('The URLs that `firedrill during` and `firedrill observe` request by default, such as `https://shop.staging.example.com/health`'),
+  ca: z.string().min(1).optional().describe("A PEM file with the CAs to trust for https; by default Node's own"),
 });

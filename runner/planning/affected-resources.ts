@@ -3,30 +3,30 @@ import { isOwnPod, machinesIn } from '../kinds/index.ts';
 import { membersByPod } from '../platform/index.ts';
 import { indexPods } from './pod-index.ts';
 
-/** One thing that a fault touches: a target, or what comes down with one. */
+/** A resource that a fault touches: a target, or something that goes down with one. */
 export interface AffectedResource {
   readonly kind: Target['kind'] | 'group';
-  /** As it is told: `peer-3 (i-1)`. */
+  /** For display: `peer-3 (i-1)`. */
   readonly says: string;
   /** All names and ids that it goes by. */
   readonly names: readonly string[];
-  /** Its tags (of a machine, or in AWS) or labels (of Kubernetes); undefined: not known. */
+  /** Its tags (machines, AWS) or labels (Kubernetes); undefined if unknown. */
   readonly marks: Labels | undefined;
   /** Of pods and workloads; undefined: not known. */
   readonly namespace?: string | undefined;
   readonly namespaceLabels?: Labels | undefined;
-  /** It is touched because this is: its machine or its workload. */
+  /** What it goes down with: its machine or its workload. */
   readonly because?: 'instance' | 'node' | 'workload';
 }
 
 export interface AffectedResources {
   readonly things: readonly AffectedResource[];
-  /** Machines of which it isn't known which pods run on them. */
+  /** Machines whose pods are unknown. */
   readonly opaque: readonly string[];
 }
 
 /**
- * All that a fault touches, as far as this inventory knows it.
+ * Everything a fault touches, as far as this inventory knows it.
  *
  * @param onAws whether the nodes of the cluster are machines of this AWS account
  */
@@ -53,7 +53,7 @@ export function affectedBy({ targets, bystanders = [], groups = [] }: PlannedFau
         return workloadThings(target, kubernetes);
     }
   });
-  // A node that doesn't tell its machine may be any of them.
+  // A node that doesn't name its machine could be any of them.
   const isSeen = ({ id, node }: Target): boolean =>
     kubernetes !== undefined && (kubernetes.nodes.every(({ instanceId }) => instanceId !== undefined) || kubernetes.nodes.some(({ instanceId, name }) => instanceId === id || name === node));
   const machines = [...all.values()].filter((target) => target.kind === 'instance' && !isSeen(target));
@@ -61,14 +61,14 @@ export function affectedBy({ targets, bystanders = [], groups = [] }: PlannedFau
   return { things: withoutDoubles([...things, ...named]), opaque: machines.map(({ name }) => name) };
 }
 
-/** A machine, its group, the node that it is, and the pods on it. */
+/** A machine, its group, its node, and the pods on it. */
 function machineThings(target: Target, inventory: Inventory): AffectedResource[] {
   const { kubernetes } = inventory;
   const instance = machinesIn(inventory).instances.find(({ id }) => id === target.id);
   const names = [target.id, target.name, ...(instance ? [instance.name, shortName(instance.name)] : [])];
   const group = instance?.group ?? target.group;
   const nodes = kubernetes?.nodes.filter(({ instanceId, name }) => instanceId === target.id || name === target.node) ?? [];
-  // Our own come and go between a plan and its run.
+  // Our own pods come and go between a plan and its run.
   const pods = kubernetes?.pods.filter((pod) => !isOwnPod(pod) && nodes.some(({ name }) => name === pod.node)) ?? [];
   return [
     { kind: 'instance', says: `${target.name} (${target.id})`, names, marks: instance?.tags },
@@ -78,7 +78,7 @@ function machineThings(target: Target, inventory: Inventory): AffectedResource[]
   ];
 }
 
-/** A member of etcd goes by the labels of its pod, or the tags of its machine. */
+/** An etcd member is matched by its pod's labels or its machine's tags. */
 function memberThing(target: Target, inventory: Inventory): AffectedResource {
   const { kubernetes, etcd } = inventory;
   const inPods = membersByPod(inventory);
@@ -89,7 +89,7 @@ function memberThing(target: Target, inventory: Inventory): AffectedResource {
   return { kind: 'member', says: `etcd member ${target.name}`, names: [target.id, target.name, ...(machine ? [machine.id, machine.name, shortName(machine.name)] : [])], marks: machine?.tags };
 }
 
-/** A node, and the machine that it is. The pods that a fault takes from a node are targets of their own. */
+/** A node and its machine. The pods that a fault removes from a node are separate targets. */
 function nodeThings(target: Target, { instances, kubernetes }: Inventory, onAws: boolean): AffectedResource[] {
   const node = kubernetes?.nodes.find(({ uid }) => uid === target.id);
   const instance = instances.find(({ id }) => id === node?.instanceId);
@@ -101,7 +101,7 @@ function nodeThings(target: Target, { instances, kubernetes }: Inventory, onAws:
   ];
 }
 
-/** A workload, and the pods that it has: their labels are their own. */
+/** A workload and its pods, which have their own labels. */
 function workloadThings(target: Target, cluster: Cluster | undefined): AffectedResource[] {
   const workload = cluster?.workloads.find(({ uid }) => uid === target.id);
   const pods = cluster?.pods.filter(({ namespace, workload: ref }) => namespace === target.namespace && ref !== undefined && ref === target.workload) ?? [];
@@ -115,7 +115,7 @@ function workloadNames({ name, id, workload: ref }: Target, workload: Workload |
   return [name, id, ...(ref === undefined ? [] : [ref]), ...(workload ? [workload.ref] : [])];
 }
 
-/** A pod goes by its workload's name, too: nobody knows the end of its own. */
+/** A pod also goes by its workload's name, since its own has a random suffix. */
 function podThing(target: Target | undefined, pod: Pod | undefined, cluster: Cluster | undefined): AffectedResource {
   const name = pod?.name ?? target?.name ?? '';
   const namespace = pod?.namespace ?? target?.namespace;
@@ -137,7 +137,7 @@ function groupThing(name: string, { groups }: Inventory): AffectedResource {
   return { kind: 'group', says: `group ${shortName(name)}`, names: [name, shortName(name)], marks: groups.find((group) => group.name === name)?.tags };
 }
 
-/** A pod of a machine that is hit may be a target as well: then what is said of the machine holds for it. */
+/** A pod on a machine that is hit may also be a target; the entry that comes from the machine wins. */
 function withoutDoubles(things: readonly AffectedResource[]): AffectedResource[] {
   const known = new Map<string, AffectedResource>();
   for (const thing of things) {

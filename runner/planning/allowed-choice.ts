@@ -6,11 +6,11 @@ import { targetPolicyRefusals } from './target-policy.ts';
 import { mostDown, workloadSums } from './workload-sum.ts';
 
 /**
- * What a drill leaves to chance (`pick: 1`) is chosen among what the environment lets it hit, and among pods of which others stay: another
- * draw would only be refused, or do more harm.
+ * Random targets (`pick: 1`) are chosen among those that the environment allows, and among pods that aren't the last of their workload: any other draw
+ * would be refused, or do more harm.
  *
- * @param plan as it was drawn among all
- * @returns all that the environment keeps from being hit, and that the choice is to leave out; empty where the plan is allowed, or nothing was left to chance
+ * @param plan as drawn from all candidates
+ * @returns the candidates to exclude from the draw; empty if the plan is allowed, or nothing was left to chance
  */
 export function notToChoose({ select }: FaultSpec, { targets }: FaultPlan, environment: Environment, inventory: Inventory): Target[] {
   const allowed = select?.namespace === undefined ? environment.kubernetes?.namespaces : undefined;
@@ -21,7 +21,7 @@ export function notToChoose({ select }: FaultSpec, { targets }: FaultPlan, envir
     const isElsewhere = target.namespace !== undefined && allowed?.includes(target.namespace) === false;
     return isElsewhere || isLast(target) || targetPolicyRefusals(alone, environment, inventory).length > 0;
   };
-  // What comes down with something else, such as the pods of a node, was not chosen.
+  // Targets that go down with something else, such as a node's pods, were not drawn.
   const [kind, ...others] = new Set(targets.map((target) => target.kind));
   if (typeof select?.pick !== 'number' || others.length > 0 || !targets.some(isKept)) return [];
   if (kind === 'pod') return (inventory.kubernetes?.pods ?? []).map(podTarget).filter(isKept);

@@ -6,18 +6,18 @@ import { withZones } from './plan.ts';
 /** More would make the plan long. */
 const mostNamed = 6;
 
-/** The services that a run asks whether they answer, and how, as far as the inventory has them; undefined where there are none. */
+/** The services that a run checks, and how, as far as the inventory knows them; undefined if there are none. */
 export function askedServices(scenario: Scenario, kinds: Kinds, prepared: { readonly plan: Plan; readonly inventory: Inventory }): string | undefined {
   const asked = [askedPods(scenario, kinds, prepared), askedTargets(scenario, kinds)].filter((one) => one !== undefined);
   return asked.length === 0 ? undefined : asked.join('; ');
 }
 
-/** No inventory has them: a run asks those that it finds. */
+/** They aren't in the inventory: a run checks the ones it finds. */
 function askedTargets(scenario: Scenario, kinds: Kinds): string | undefined {
   const meant = Object.values(scenario.probes).filter(({ kind }) => kinds.probes[kind]?.asksTargets);
   if (meant.length === 0) return undefined;
   const groups = meant.every(({ select }) => select?.names) ? `target group ${[...new Set(meant.flatMap(({ select }) => select?.names ?? []))].join(', ')}` : 'each target group';
-  return `the targets of ${groups}: by its health check, each once a second at most`;
+  return `the targets of ${groups}: using its health check, each at most once a second`;
 }
 
 function askedPods(scenario: Scenario, kinds: Kinds, { plan, inventory: { kubernetes } }: { readonly plan: Plan; readonly inventory: Inventory }): string | undefined {
@@ -30,7 +30,7 @@ function askedPods(scenario: Scenario, kinds: Kinds, { plan, inventory: { kubern
   });
   const asked = new Map(meant.flatMap((pod) => (pod.question && isAtRisk(pod) ? [[workloadKey(pod), `${pod.workload ?? pod.name} (${questionText(pod.question)})`]] : [])));
   if (asked.size === 0) return undefined;
-  return `${listed([...asked.values()], mostNamed)}: each pod once a second at most, whether it answers`;
+  return `${listed([...asked.values()], mostNamed)}: whether each pod answers, at most once a second`;
 }
 
 function questionText({ port, http }: PodQuestion): string {

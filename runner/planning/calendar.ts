@@ -4,20 +4,20 @@ import { utcOf, wallTimeAt, type WallTime } from '../core/index.ts';
 
 export type { Blackout, Calendar, Window } from '../../scenarios/calendar.ts';
 
-/** Now, and how long what is asked for may take from now on at most, both in milliseconds. */
+/** The current time, and the longest that the work may take from now, both in milliseconds. */
 export interface Span {
   /** UTC, since 1970. */
   readonly wallMs: number;
   readonly takesMs: number;
 }
 
-/** Longer spans are not looked through: no drill is meant to take so long. */
+/** Longer spans aren't checked: no drill should take that long. */
 const longestSpanMs = 7 * 24 * 3_600_000;
 const minuteMs = 60_000;
 
 /**
- * Why a drill must not run in this span: all of it has to lie within the windows, and outside of the blackouts. Goes by
- * what the clocks on the walls of the time zone show, minute by minute: hours that come twice, or never, are no special case.
+ * Why a drill must not run in this span: all of it must be inside the windows and outside the blackouts. Checks local time minute by minute, so hours
+ * that repeat or are skipped need no special case.
  *
  * @returns at most one reason for the windows and one for each blackout; empty when it may
  */
@@ -25,10 +25,10 @@ export function outsideHours({ timeZone, windows, blackouts = [] }: Calendar, sp
   if (!windows && blackouts.length === 0) return [];
   const { wallMs = Number.NaN, takesMs = Number.NaN } = span ?? {};
   if (timeZone === undefined || !Number.isFinite(wallMs) || !Number.isFinite(takesMs)) {
-    return ['what time it is, and until when this may take, could not be worked out, and the environment has windows or blackouts; check its timeZone and this machine\'s clock'];
+    return ['the environment has windows or blackouts, but the start and end time of this drill could not be worked out; check its timeZone and this machine\'s clock'];
   }
   if (takesMs > longestSpanMs) {
-    return [`this may take ${formatDuration(Math.ceil(takesMs))}, and windows and blackouts are held for at most ${formatDuration(longestSpanMs)}; shorten recovery.timeout`];
+    return [`this may take ${formatDuration(Math.ceil(takesMs))}, but windows and blackouts can only be checked for up to ${formatDuration(longestSpanMs)}; shorten recovery.timeout`];
   }
   const moments = momentsOf(wallMs, takesMs).map((atMs) => shownAt(timeZone, atMs));
   const until = describe(shownAt(timeZone, wallMs + takesMs));
@@ -37,8 +37,8 @@ export function outsideHours({ timeZone, windows, blackouts = [] }: Calendar, sp
   const hours = windows?.map(windowText).join(', ');
   const outside = windows ? moments.findIndex((one) => !windows.some((window) => isWithin(one, window))) : -1;
   return [
-    ...(outside === 0 ? [`${now}, and drills may run ${hours}; run it then`] : []),
-    ...(outside > 0 ? [`${late}, and the hours in which drills may run (${hours}) end ${describe(moments[outside]!)}; start it earlier, or shorten recovery.timeout`] : []),
+    ...(outside === 0 ? [`${now}, but drills may only run ${hours}; run it then`] : []),
+    ...(outside > 0 ? [`${late}, but the hours in which drills may run (${hours}) end ${describe(moments[outside]!)}; start it earlier, or shorten recovery.timeout`] : []),
     ...blackouts.flatMap((blackout) => {
       const first = moments.findIndex(({ text }) => beginOf(blackout) <= text && text < endOf(blackout));
       if (first < 0) return [];
@@ -55,7 +55,7 @@ function momentsOf(wallMs: number, takesMs: number): number[] {
   return moments;
 }
 
-/** What a clock on the wall shows. */
+/** A local time. */
 interface Shown {
   readonly day: Day;
   /** `09:00` */
@@ -65,7 +65,7 @@ interface Shown {
 
 function shownAt(timeZone: string, atMs: number): Shown {
   const text = wallTimeAt(timeZone, atMs);
-  // The week of a calendar begins on Monday here, and on Sunday there.
+  // `days` starts on Monday, `getUTCDay` on Sunday.
   const day = days[(new Date(utcOf(text)).getUTCDay() + days.length - 1) % days.length]!;
   return { day, time: text.slice('2026-12-24T'.length), text };
 }

@@ -8,28 +8,28 @@ import { findExamples } from './iam/examples.ts';
 import { simulate } from './iam/simulation.ts';
 import { absentFrom, haveUndo, rightsOf, type Rights } from './permissions.ts';
 
-/** What is only asked to say more beforehand; a plan that can't do without it says so itself. */
+/** Calls that only add detail to a plan; a plan that does need them reports that itself. */
 const worksWithout: readonly string[] = ['ec2:DescribeInstanceAttribute', 'ec2:DescribeNetworkInterfaces'];
 
-/** What a look at the rights found, each a line for people. */
+/** The result of checking permissions, one line for each finding. */
 export interface Diagnosis {
   /** Platforms that are needed and that the environment file does not name. */
   readonly absent: readonly string[];
   /** Rights that are needed and not granted. */
   readonly missing: readonly string[];
-  /** By whom these are not granted. */
+  /** Which platforms deny them. */
   readonly deniedBy: readonly Grantor[];
-  /** What nobody can tell without doing it, with the reason. */
+  /** What can't be checked without doing it, with the reason. */
   readonly unknown: readonly string[];
   /** The actions among these that change something. */
   readonly untried?: readonly string[];
   readonly checked: number;
 }
 
-/** The ids of the instances that a plan would hit by an action, and what its groups launch that have none; any that runs where there are none. */
+/** The ids of the instances that a plan would hit with an action, and the launches of its groups that have no instances; if empty, any running instance is used. */
 export type InstancesFor = (action: string) => readonly (string | Launch)[];
 
-/** Drills without a plan: something that they may hit is looked for. */
+/** Drills without a plan: an example of what they might hit is looked up. */
 export interface Unplanned {
   readonly scenarios: readonly Scenario[];
   readonly kinds: Kinds;
@@ -38,8 +38,8 @@ export interface Unplanned {
 /**
  * Asks Kubernetes and AWS whether the harness may do what the rights name. Touches nothing.
  *
- * @param about what AWS is asked about, as rights may depend on tags. For drills without a plan its policy simulator is asked as well,
- *   which may be wrong: that is good for advice, not to refuse a run.
+ * @param about the resources to ask AWS about, since permissions may depend on tags. For drills without a plan, its policy simulator is asked too.
+ * That can be wrong, so it is good for advice but not for refusing a run.
  * @throws ExpectedError when an API can't be asked, or these are another account's or cluster's credentials
  */
 export async function examine(rights: Rights, world: World, about: InstancesFor | Unplanned = () => []): Promise<Diagnosis> {
@@ -59,7 +59,7 @@ export async function examine(rights: Rights, world: World, about: InstancesFor 
   };
 }
 
-/** Why a drill may not begin, each with what to do; nothing when it may. What is absent {@link prepare} tells by itself. */
+/** Why a drill may not start, each with a remedy; empty if it may. {@link prepare} reports absent platforms itself. */
 export function shortcomings({ missing }: Omit<Diagnosis, 'deniedBy'>): string[] {
   return missing.map((line) => `a permission is missing: ${line}; grant it, see firedrill permissions`);
 }
@@ -72,12 +72,12 @@ export interface Lacks extends Pick<Diagnosis, 'deniedBy' | 'untried'> {
 export interface ToRun {
   readonly scenario: Scenario;
   readonly kinds: Kinds;
-  /** Whether one is to undo what the run leaves if it dies. */
+  /** Whether a watchdog will undo what the run leaves if it dies. */
   readonly hasWatchdog: boolean;
 }
 
 /**
- * Asks whether a run may do all that breaking and undoing take, and what it needs for its lock and its watchdog.
+ * Checks that a run has every permission needed to break and undo, and for its lock and watchdog.
  *
  * @throws as {@link examine}
  */

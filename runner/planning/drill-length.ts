@@ -5,8 +5,8 @@ import type { PlannedFault } from '../core/index.ts';
 type Drill = Pick<Scenario, 'baseline' | 'faults' | 'respond' | 'observe' | 'recovery'>;
 
 /**
- * The longest that a drill may take from before its baseline to the end of its recovery, in milliseconds: every wait as
- * long as it is allowed to be. Calls that break and undo, seconds as a rule, are not in it.
+ * The longest that a drill may take from the start of its baseline to the end of its recovery, in milliseconds, with every wait running to its
+ * timeout. Excludes the calls that break and undo, which usually take seconds.
  */
 export function longestDrillMs(drill: Drill, faults: readonly PlannedFault[]): number {
   const { baseline, observe = 0, recovery } = drill;
@@ -19,7 +19,7 @@ export function longestDrillMs(drill: Drill, faults: readonly PlannedFault[]): n
   return baseline.within + Math.max(observe, ...specs.map((spec) => injectedMs(spec) + (spec.for ?? 0))) + recovery.timeout;
 }
 
-/** The longest from right before the injection of one fault to the end of the recovery from it, in milliseconds. */
+/** The longest time from just before one fault is injected to the end of the recovery from it, in milliseconds. */
 export function longestFaultMs(spec: Pick<FaultSpec, 'for'>, fault: PlannedFault, recovery: Drill['recovery']): number {
   return injectionMs(fault, recovery) + (spec.for ?? 0) + recovery.timeout;
 }

@@ -3,14 +3,14 @@ import { formatRate } from '../../scenarios/values.ts';
 import type { Environment } from '../environment/index.ts';
 import type { Kinds } from '../kinds/index.ts';
 
-/** In a second, where the environment doesn't say. */
+/** Operations per second, unless the environment sets a limit. */
 const usualMost = 200;
 
 /** What one probe of a drill would ask of etcd. */
 export interface EtcdDemand {
   /** `probe lies`. */
   readonly who: string;
-  /** Operations in a second. */
+  /** Operations per second. */
   readonly perSecond: number;
 }
 
@@ -21,11 +21,11 @@ export function etcdDemandsOf({ probes }: Pick<Scenario, 'probes'>, kinds: Kinds
   });
 }
 
-/** Why etcd must not be asked so often. */
+/** Why this rate of etcd operations is refused. */
 export function etcdRateRefusal(demands: readonly EtcdDemand[], { name, etcd }: Pick<Environment, 'name' | 'etcd'>): string | undefined {
   const perSecond = demands.reduce((sum, demand) => sum + demand.perSecond, 0);
   const most = etcd?.maxRate ?? usualMost;
   if (perSecond <= most) return undefined;
   const together = demands.length > 1 ? ' together' : '';
-  return `${demands.map(({ who }) => who).join(', ')} would ask etcd ${formatRate(perSecond)}${together}, and etcd.maxRate of environment ${name} is ${formatRate(most)}; give a lower rate, or raise the limit`;
+  return `${demands.map(({ who }) => who).join(', ')} would query etcd at ${formatRate(perSecond)}${together}, but etcd.maxRate of environment ${name} is ${formatRate(most)}; give a lower rate, or raise the limit`;
 }

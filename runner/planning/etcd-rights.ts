@@ -2,15 +2,15 @@ import type { Scenario } from '../../scenarios/schema.ts';
 import { messageOf } from '../core/index.ts';
 import { noAlarmId, type EtcdMemberClient, type World } from '../platform/index.ts';
 
-/** No store has come as far: whoever may ask is told that at once, and no member reads all of its data for it. */
+/** No store has reached this revision: an authorized caller gets an error at once, and no member has to read all its data. */
 const futureRevision = 2 ** 52;
 const timeoutMs = 3000;
 
 /**
- * What the user of etcd may not do, where drills need it: members tell the hash of their data, HashKV, to root alone, and newer ones let
- * nobody else raise and end alarms.
+ * The permissions that drills need and the etcd user lacks: members only give their data hash (HashKV) to root, and newer versions also let only root
+ * raise and clear alarms.
  *
- * @returns reasons to refuse, and what is only worth saying; each once
+ * @returns reasons to refuse, and warnings, without duplicates
  */
 export async function lacksAtEtcd(drills: readonly Pick<Scenario, 'faults' | 'probes'>[], world: World): Promise<{ readonly shortcomings: string[]; readonly warnings: string[] }> {
   const named = (kind: string): string[] => [...new Set(drills.flatMap(({ probes }) => Object.entries(probes).flatMap(([name, spec]) => (spec.kind === kind ? [name] : []))))];
@@ -19,20 +19,20 @@ export async function lacksAtEtcd(drills: readonly Pick<Scenario, 'faults' | 'pr
   const { etcd } = world.environment;
   const isAsked = (some: readonly string[]): boolean => etcd !== undefined && some.length > 0;
   const deniesHash = isAsked([...comparing, ...recording]) && (await isDenied(world, (member) => member.hash(futureRevision, timeoutMs)));
-  // Nobody has raised that one: to end it changes nothing.
+  // That alarm was never raised, so clearing it changes nothing.
   const deniesAlarms = isAsked(raising) && (await isDenied(world, (member) => member.setNoSpace(noAlarmId, false, timeoutMs)));
-  const only = 'only to users with the role root: give etcd.username one that has it';
-  const why = `etcd tells the hash of its data (HashKV) ${only}`;
+  const only = 'only to users with the root role: set etcd.username to such a user';
+  const why = `etcd gives the hash of its data (HashKV) ${only}`;
   return {
     shortcomings: [
       ...(deniesHash ? comparing.map((name) => `probe ${name}: ${why}, or leave the probe out`) : []),
-      ...(deniesAlarms ? raising.map((id) => `fault ${id}: etcd gives the right to raise and end alarms ${only}`) : []),
+      ...(deniesAlarms ? raising.map((id) => `fault ${id}: etcd gives the right to raise and clear alarms ${only}`) : []),
     ],
-    warnings: deniesHash ? recording.map((name) => `probe ${name}: whether the members hold the same data will not be known, as ${why}`) : [],
+    warnings: deniesHash ? recording.map((name) => `probe ${name}: cannot check that the members hold the same data, because ${why}`) : [],
   };
 }
 
-/** By the first member that answers at all. */
+/** Decided by the first member that answers. */
 async function isDenied(world: World, ask: (member: EtcdMemberClient) => Promise<unknown>): Promise<boolean> {
   const { members } = await world.etcd();
   for (const member of members) {

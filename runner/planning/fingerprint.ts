@@ -3,7 +3,7 @@ import { hashOf, type Plan, type PlannedFault } from '../core/index.ts';
 import { commandDigest, platformKey, type Environment } from '../environment/index.ts';
 import type { Identity } from '../platform/index.ts';
 
-/** Of a hash, in its text. */
+/** The length of a printed hash. */
 const digits = 16;
 
 export interface Fingerprinted {
@@ -15,8 +15,8 @@ export interface Fingerprinted {
 }
 
 /**
- * Stands for what a drill would hit and how: the drill as it was resolved, whose platform it is, what its environment file says, and each fault's targets
- * and originals. It begins with the seed, so that the same targets can be drawn again.
+ * Identifies what a drill would hit and how: the resolved drill, the platform's identity, the environment file, and each fault's targets and originals. It starts
+ * with the seed, so that the same targets can be drawn again.
  *
  * @returns `<seed>-<16 hexadecimal digits>`
  */
@@ -25,7 +25,7 @@ export function fingerprint({ scenario, environment, identity, plan, seed }: Fin
 }
 
 /**
- * Stands for a drill as it was resolved, on one platform, whatever it draws there: what it selects, and its limits, are part of it.
+ * Identifies a resolved drill on one platform, whatever targets it draws. Its selections and limits are included.
  *
  * @returns `<name>-<16 hexadecimal digits>`
  */
@@ -33,15 +33,15 @@ export function drillFingerprint(scenario: Scenario, environment: Environment): 
   return `${scenario.name}-${hashOf([whatItDoes(scenario), platformKey(environment), whatItSays(environment)], digits)}`;
 }
 
-/** Without what is said of it. */
+/** Without the descriptive text. */
 function whatItDoes({ title: _title, why: _why, failsWhen: _tests, ...drill }: Scenario): unknown {
   return { ...drill, slos: drill.slos.map(asTracked) };
 }
 
 /**
- * All of an environment that bears on what a run does, also keys that are added later. Left out is what may differ between two people
- * who mean the same: how they log in, where their files are, and who is told. A cluster and an account are known by their ids.
- * The watchdog counts for a plan alone: a schedule that is written for a cluster gets one, and keeps the approvals of its drills.
+ * Everything in an environment that affects what a run does, including keys added later. Excludes what may differ between two people who mean the
+ * same: how they log in, where their files are, and who is notified. Clusters and accounts are identified by id. The watchdog counts only for a plan:
+ * a schedule generated for a cluster adds one, and must keep its drills' approvals.
  */
 function whatItSays(environment: Environment): unknown {
   const { aws, etcd, kubernetes, events, prometheus, reach, traffic, commands = {} } = environment;
@@ -62,18 +62,18 @@ function without<T extends object>(part: T | undefined, ...keys: readonly (keyof
   return part && Object.fromEntries(Object.entries(part).filter(([key]) => !keys.includes(key as keyof T)));
 }
 
-/** The seed of a fingerprint; undefined when it is none. */
+/** The seed of a fingerprint; undefined if the text isn't one. */
 export function seedOf(print: string): number | undefined {
   const seed = Number(/^(\d{1,10})-[0-9a-f]{16}$/.exec(print)?.[1]);
   return Number.isInteger(seed) && seed < 2 ** 32 ? seed : undefined;
 }
 
-/** Whether a fault that was planned again is what it was: the same things, in the same way, to be restored to the same. */
+/** Whether a replanned fault is unchanged: the same targets, settings and originals. */
 export function isSameFault(one: PlannedFault, other: PlannedFault): boolean {
   return hashOf(essence(one), digits) === hashOf(essence(other), digits);
 }
 
-/** What is told about targets besides who they are may change at any time: the zone's leader, a pod's node's name. */
+/** Only the identity of targets counts. Their other details, such as who leads or a pod's node, may change at any time. */
 function essence({ id, kind, targets, undo, settings }: PlannedFault): unknown {
   return [id, kind, targets.map((target) => [target.kind, target.id, target.name, target.namespace].join(' ')).sort(), undo, settings ?? null];
 }

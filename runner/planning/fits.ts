@@ -16,30 +16,30 @@ export interface Fit {
   readonly scenario: Scenario;
   /** Why not, in a few words; undefined when it can. */
   readonly reason: string | undefined;
-  /** What somebody types first to let it hit its targets, where nothing else is in the way. */
+  /** The commands that would opt its targets in, if nothing else is in the way. */
   readonly allow?: readonly string[];
 }
 
 export interface FitsInput {
   readonly world: World;
   readonly kinds: Kinds;
-  /** One look at the platform, by which all drills are planned. */
+  /** One snapshot of the platform, used to plan all drills. */
   readonly inventory: Inventory;
   readonly identity: Identity;
   readonly seed: number;
   readonly clock: Clock;
 }
 
-/** Planning asks APIs and machines about single targets: many drills at a time would be throttled. */
+/** Planning queries APIs and machines about individual targets, so many drills at once would be throttled. */
 const atOnce = 4;
 
 const withoutPart: { readonly [K in EnvironmentPart]?: string } = {
-  aws: 'no AWS', kubernetes: 'no Kubernetes', etcd: 'no etcd', reach: 'no way onto machines (reach)', events: 'no event log (events)', commands: 'no commands of yours in the environment file (commands)', prometheus: 'no Prometheus', datadog: 'no Datadog',
+  aws: 'no AWS', kubernetes: 'no Kubernetes', etcd: 'no etcd', reach: 'no access to machines (reach)', events: 'no event log (events)', commands: 'no commands in the environment file (commands)', prometheus: 'no Prometheus', datadog: 'no Datadog',
 };
 
 /**
- * Which of these drills can be run on the platform as it is, found by planning each. Those that fit come first, the least harmful at the
- * top; the others as they were given. Hours, approvals and missing permissions are no matter here. Touches nothing.
+ * Which of these drills can run on the platform as it is, found by planning each. Those that fit come first, least harmful at the top; the rest keep
+ * their order. Ignores hours, approvals and missing permissions. Touches nothing.
  */
 export async function fitsOf(scenarios: readonly Scenario[], input: FitsInput): Promise<Fit[]> {
   const found = new Map<Scenario, Planned>();
@@ -65,14 +65,14 @@ async function planned(scenario: Scenario, { world, kinds, inventory, identity, 
   if (absent.length > 0) return { reason: absent.map((part) => withoutPart[part] ?? `no ${part}`).join(', ') };
   const plan = await makePlan({ scenario, world, kinds, inventory, seed });
   await suitAll({ scenario, world, kinds, clock }, plan, inventory);
-  // Who may run it, and when, is no matter of what the platform is.
+  // Who may run it, and when, has nothing to do with whether it fits the platform.
   const { requireApproval: _approval, windows: _windows, blackouts: _blackouts, ...always } = environment;
-  /** Limits made here come from no file, which would be named with each. */
+  /** Limits built here have no source file, so refusals don't name one. */
   const refusals = (own: Scenario['limits'], its: Environment['limits'], file = always): string[] => refusalsFor({
     scenario: { ...scenario, limits: own }, environment: { ...file, limits: its, protected: false }, inventory, before: inventory, faults: plan.faults, hit: [], identity,
     traffic: demandsOf(scenario, kinds), asksEtcd: etcdDemandsOf(scenario, kinds), ownPlace: world.ownPlace,
   });
-  // What no other limit would allow says more than a limit.
+  // A refusal that no limit could lift is more informative than an exceeded limit.
   const { quorumLoss, podsOfWorkload, namespaces = [], bystanders = [] } = scenario.limits;
   const [reason] = [...refusals({ quorumLoss, podsOfWorkload, namespaces, bystanders }, {}), ...refusals({ ...scenario.limits }, { ...environment.limits })];
   if (reason === undefined) return { plan };
@@ -80,12 +80,12 @@ async function planned(scenario: Scenario, { world, kinds, inventory, identity, 
   return { reason: inBrief(reason), ...(isAllowable && { plan, allow: plan.faults.flatMap((fault) => optInCommandsFor(fault, environment, inventory)) }) };
 }
 
-/** Messages say first what is wrong, and then what to do, which is about a single drill. */
+/** Keeps the problem and drops the remedy, which is meant for a single drill. */
 function inBrief(message: string): string {
   return message.replace(/^(fault|probe) \S+: /, '').split('; ')[0]!.replaceAll(/\s+/g, ' ');
 }
 
-/** What counts against running it first, the worst first: lost writes, what isn't undone, zones, whole machines, all that is hit, and how long it lasts. */
+/** What counts against running it first, the worst first: lost writes, what isn't undone, zones, whole machines, the number of targets, and duration. */
 function harmOf({ limits, faults }: Scenario, { faults: hit, blastRadius: { zonesLost, instances, nodes = 0, pods = 0 } }: Plan): readonly number[] {
   const kills = hit.filter(({ undo, targets }) => undo === null || targets.some(({ survives }) => !survives)).length;
   const whole = hit.flatMap(({ targets }) => targets.filter(({ kind }) => kind === 'instance' || kind === 'node')).length;

@@ -4,12 +4,12 @@ import type { Expectation, Inventory, Plan } from '../core/index.ts';
 import type { Foresight, Kinds, Prospect } from '../kinds/index.ts';
 import { withZones } from './plan.ts';
 
-/** An outage that is shorter is none that the plan could have told of. */
+/** Shorter outages are too brief for a plan to predict. */
 const momentMs = 1_000;
 
 /** What follows from a plan for the drill's SLOs, as far as its probes can tell. Pure. */
 export function foresee(scenario: Scenario, kinds: Kinds, { plan, inventory }: { readonly plan: Plan; readonly inventory: Inventory }): Expectation[] {
-  // Several faults may hit the same.
+  // Several faults may hit the same target.
   const hit = [...new Map(plan.faults.flatMap(({ targets }) => targets).map((target) => [`${target.kind} ${target.id}`, target])).values()];
   const killed = plan.faults.flatMap(({ undo, targets }) => (undo === null ? targets.filter(({ survives }) => survives !== true) : []));
   const foresight: Foresight = { inventory, hit, killed, quorum: plan.quorum };
@@ -20,7 +20,7 @@ export function foresee(scenario: Scenario, kinds: Kinds, { plan, inventory }: {
   });
 }
 
-/** For how long, where the drill itself says it: what was killed is down until the platform has replaced it. */
+/** The duration, if the drill determines it: a killed target stays down until the platform replaces it. */
 function lasting({ faults }: Scenario, isKilled: boolean): string {
   const longestMs = Math.max(...faults.map((fault) => fault.for ?? Infinity));
   return isKilled || longestMs === Infinity ? '' : `, for ${formatDuration(longestMs)}`;

@@ -4,7 +4,7 @@ import { membersThere, unitsOf } from '../platform/index.ts';
 /** How much of one Auto Scaling Group would be down: what is not in service now, and what is to be taken. */
 export interface GroupSum {
   readonly group: string;
-  /** Whether its instances have weights: all is in units of those then. */
+  /** Whether its instances have weights; if so, all figures are in capacity units. */
   readonly isWeighted: boolean;
   readonly size: number;
   /** Not in service now, or hit before by this drill; those to be taken are not counted twice. */
@@ -19,7 +19,7 @@ export interface GroupSums {
 }
 
 /**
- * The sum for each group that these faults take something of. Of a rolling fault a group loses one at a time.
+ * The sum for each group that these faults hit. A rolling fault takes one instance of a group at a time.
  *
  * @param hit what was broken before: a group may not have noticed yet
  */
@@ -56,13 +56,13 @@ function groupSum(name: string, ids: ReadonlySet<Target['id']>, before: Readonly
   const heaviest = Math.max(1, ...members.map(({ weight = 1 }) => weight));
   const taken = [...ids].flatMap((id): Pick<GroupMember, 'weight'>[] => {
     const member = members.find(({ instanceId }) => instanceId === id);
-    // The group may not tell of it yet, nor what it weighs.
+    // The group may not report the instance or its weight yet.
     return member ? standing.filter((one) => one === member) : [{ weight: heaviest }];
   });
   return { group: name, isWeighted: members.some(({ weight }) => weight !== undefined), size, down: size - unitsOf(standing), taken: unitsOf(taken) };
 }
 
-/** Whether more than this part of the group would be down. */
+/** Whether more than this share of the group would be down. */
 export function passesShare({ size, down, taken }: GroupSum, share: `${number}%`): boolean {
   return (down + taken) * 100 > Number.parseFloat(share) * size;
 }

@@ -18,7 +18,7 @@ import { trafficRefusals } from './traffic/traffic-policy.ts';
 import { mostDown, workloadSums } from './workload-sum.ts';
 import { takenFromZones } from './zones-lost.ts';
 
-/** What the guard looks at. All of it is live: read from the platform just before. */
+/** The guard's input. All of it is live: just read from the platform. */
 export interface GuardInput {
   readonly scenario: Scenario;
   readonly environment: Environment;
@@ -26,36 +26,36 @@ export interface GuardInput {
   readonly inventory: Inventory;
   /** What is about to be broken: the whole plan before the run, one fault before its injection. */
   readonly faults: readonly PlannedFault[];
-  /** What the faults before have broken already; none before the run. */
+  /** What earlier faults have already broken; empty before the run. */
   readonly hit: readonly PlannedFault[];
   /** The platform as it was before the first fault; the same as `inventory` before the run. */
   readonly before: Inventory;
   readonly identity: Identity;
-  /** What the platform does not grant, each a line for people. */
+  /** Missing permissions and the like, one line each. */
   readonly shortcomings?: readonly string[];
   /** The plan that somebody has approved, once the run has begun with it. */
   readonly approved?: Plan | undefined;
   /** The environment's name as the user typed it with --allow-protected. */
   readonly allowProtected?: string | undefined;
-  /** Connections of which nobody checks whom they reach. */
+  /** Connections whose peer is not verified. */
   readonly unverified?: readonly UnverifiedLink[] | undefined;
   /** What `firedrill plan` calls the whole plan. */
   readonly planHash?: string | undefined;
-  /** A second person's word for it; `later` where the plan is only shown. */
+  /** A second person's approval; `later` if the plan is only being shown. */
   readonly approval?: GivenApproval | 'later' | undefined;
-  /** What the drill would send; looked at before the run, as it does not change. */
+  /** What the drill would send; checked only before the run, since it doesn't change. */
   readonly traffic?: readonly TrafficDemand[];
-  /** What it would ask of etcd, beside its usual probes; likewise. */
+  /** The same for its etcd operations, apart from the usual probes. */
   readonly asksEtcd?: readonly EtcdDemand[];
-  /** Where the harness itself stands, when it is a pod. */
+  /** Where the harness itself runs, if it is a pod. */
   readonly ownPlace?: OwnPlace | undefined;
-  /** Now, and how long it may take from now until all has recovered. */
+  /** Now, and how long it may take from now until everything has recovered. */
   readonly span?: Span | undefined;
 }
 
 type Refusal = (input: GuardInput) => string | readonly string[] | undefined;
 
-/** Every reason to refuse. What can't be worked out is a reason too. */
+/** Every reason to refuse. Anything that can't be determined is a reason too. */
 const refusals: readonly Refusal[] = [
   protectedEnvironment,
   tlsNotVerified,
@@ -96,21 +96,21 @@ export function refusalsFor(input: GuardInput): string[] {
   return refusals.flatMap((refusal) => refusal(input) ?? []);
 }
 
-/** Whoever measures what others do breaks nothing: when and by whom things may be broken is no matter then. A load is one. */
+/** A drill that only measures breaks nothing, so hours and approvals don't apply. A load counts as breaking. */
 function onlyLooks({ faults, load }: Scenario): boolean {
   return faults.length === 0 && load === undefined;
 }
 
-/** Whoever types another name means another environment, protected or not. */
+/** A different name means the user has a different environment in mind, whether or not this one is protected. */
 function protectedEnvironment({ scenario, environment: { name, protected: isProtected }, allowProtected }: GuardInput): string | undefined {
   if (allowProtected !== undefined && allowProtected !== name) {
-    return `--allow-protected names ${allowProtected || 'nothing'}, and this is environment ${name}; look again which environment file you mean`;
+    return `--allow-protected names ${allowProtected || 'nothing'}, but this is environment ${name}; check that you have the right environment file`;
   }
   if (!isProtected || allowProtected === name || onlyLooks(scenario)) return undefined;
-  return `environment ${name} is protected; run it where it does no harm, or type --allow-protected ${name}`;
+  return `environment ${name} is protected; run it where it does no harm, or pass --allow-protected ${name}`;
 }
 
-/** Whoever stands in between could say what the platform is, and take the credentials. Also asked alone, before anything is dialled. */
+/** A man in the middle could impersonate the platform and steal the credentials. Also called on its own, before any connection is made. */
 export function tlsNotVerified({ environment, unverified = [] }: Pick<GuardInput, 'environment' | 'unverified'>): string[] {
   if (!environment.protected) return [];
   return unverified.map(({ says, fix }) => `environment ${environment.name} is protected, and ${says}; ${fix}`);
@@ -124,16 +124,16 @@ function otherCluster({ environment, identity, inventory }: GuardInput): string[
   const strangers = inventory.etcd?.strangers ?? [];
   return [
     ...etcdRefusals(environment, identity),
-    ...strangers.map(({ endpoint, why }) => `${endpoint} ${why}, and etcd.endpoints of the environment file names it as a member of ${environment.etcd?.clusterId}: let it join that one again, or take it out there`),
+    ...strangers.map(({ endpoint, why }) => `${endpoint} ${why}, but etcd.endpoints in the environment file lists it as a member of ${environment.etcd?.clusterId}: have it rejoin that cluster, or remove it from the file`),
   ];
 }
 
 function otherKubernetes({ environment, inventory, identity }: GuardInput): string[] {
-  // Not looked at: then nothing here touches it.
+  // If the cluster wasn't read, nothing here touches it.
   return inventory.kubernetes ? kubernetesRefusals(environment, identity) : [];
 }
 
-/** One that this very drill has raised, and means to end, keeps no other fault from beginning but such a one. */
+/** An alarm that this drill raised, and will clear, only blocks faults that would raise another. */
 function alarmRaised({ inventory, faults, hit }: GuardInput): string[] {
   const raises = (some: readonly PlannedFault[]): boolean => targetsOf(some).some(({ kind }) => kind === 'member');
   return alarmsOf(inventory, { withOwn: !raises(hit) || raises(faults) }).map((alarm) => `etcd ${alarm}`);
@@ -143,23 +143,23 @@ function outOfHours({ scenario, environment, span }: GuardInput): string[] {
   return onlyLooks(scenario) ? [] : outsideHours(environment, span);
 }
 
-/** Those of the undo count as those of the injection do: what can't be restored must not be broken. */
+/** Permissions for the undo count as much as those for the injection: what can't be restored must not be broken. */
 function rightsMissing({ shortcomings = [] }: GuardInput): readonly string[] {
   return shortcomings;
 }
 
-/** One of a rolling fault's targets, planned on its own, is among those that were approved. */
+/** A rolling fault is replanned for each target, which must be among the approved ones. */
 function notAsApproved({ approved, faults }: GuardInput): string[] {
   if (!approved) return [];
   return faults.flatMap((fault) => {
     const was = approved.faults.find(({ id, rolling }) => id === fault.id || (rolling && fault.id.startsWith(`${id}/`)));
     const isApproved = was?.rolling ? fault.targets.every(({ id }) => was.targets.some((target) => target.id === id)) : was && isSameFault(was, fault);
     if (isApproved) return [];
-    return [`fault ${fault.id} is not what was approved any more: it would now ${fault.says}; approved was: ${was?.says ?? 'no such fault'}; ${lookAgain}`];
+    return [`fault ${fault.id} no longer matches what was approved: it would now ${fault.says}; approved: ${was?.says ?? 'no such fault'}; ${lookAgain}`];
   });
 }
 
-/** Without the time, an approval counts as one that is too old. */
+/** If the time is unknown, an approval counts as expired. */
 function approvedByNobodyElse({ scenario, environment, planHash, approval, span }: GuardInput): string[] {
   if (onlyLooks(scenario)) return [];
   const again = `a second person has to approve it: firedrill approve ${planHash ?? '<hash>'} <drill>, as firedrill plan prints it; then add --plan and --approval`;
@@ -170,25 +170,25 @@ function objectionsOfFaults({ faults }: GuardInput): readonly string[] {
   return faults.flatMap((fault) => fault.objections.map((objection) => `fault ${fault.id}: ${objection}`));
 }
 
-/** Only what has to be undone lasts. */
+/** Only faults with an undo have a duration. */
 function lastsTooLong({ scenario, environment, faults }: GuardInput): string[] {
   const { maxFaultMinutes } = environment;
   if (maxFaultMinutes === undefined) return [];
   return faults.flatMap(({ id, undo }) => {
     const lasts = scenario.faults.find((spec) => spec.id === id)?.for;
     if (undo === null || lasts === undefined || lasts <= maxFaultMinutes * 60_000) return [];
-    return [`fault ${id} would last ${formatDuration(lasts)}, and environment ${environment.name} allows ${maxFaultMinutes} min (maxFaultMinutes); give the fault a shorter "for"`];
+    return [`fault ${id} would last ${formatDuration(lasts)}, but environment ${environment.name} allows ${maxFaultMinutes} min (maxFaultMinutes); give the fault a shorter "for"`];
   });
 }
 
-/** Instances that no fault selects but that stand in the way. */
+/** Instances that no fault selects, but that would be hit anyway. */
 function bystandersHit({ scenario, faults }: GuardInput): string[] {
   const allowed = scenario.limits.bystanders ?? [];
   return faults.flatMap((fault) => {
     const others = (fault.bystanders ?? []).filter(({ roles }) => !roles.some((role) => allowed.includes(role)));
     if (others.length === 0) return [];
     const who = others.map(({ name, id, roles }) => `${name} (${id}, ${roles.join(', ') || 'no role'})`).join(', ');
-    return [`fault ${fault.id} would hit ${who} as well, which its selection does not mean; allow them by role with limits.bystanders`];
+    return [`fault ${fault.id} would hit ${who} as well, without selecting them; allow them by role with limits.bystanders`];
   });
 }
 
@@ -196,7 +196,7 @@ function deniedOrNotOptedIn({ environment, faults, inventory }: GuardInput): str
   return faults.flatMap((fault) => targetPolicyRefusals(fault, environment, inventory));
 }
 
-/** Where it stands is known from before: what is broken by now may be what tells. */
+/** Falls back on the inventory from before the run: the API that knows where the harness runs may be broken by now. */
 function ownPlaceHit(input: GuardInput): string[] {
   const { ownPlace, environment, faults, inventory, before } = input;
   const { zonesLost } = blastRadius(input);
@@ -220,12 +220,12 @@ function tooManyInstances(input: GuardInput): string | undefined {
   return passed && `${count(instances, 'instance')} would be hit, ${passed}`;
 }
 
-/** All of a group of one is 100%: whoever has such groups and means to hit them sets no percentage, or that one. */
+/** In a group of one, one instance is 100%: to hit such groups, set no percentage, or 100%. */
 function tooMuchOfGroup(input: GuardInput): string[] {
   const { faults, hit, inventory } = input;
   const { sums, unknown } = groupSums(faults, hit, inventory);
   return [
-    ...unknown.flatMap((what) => unknownFor(input, 'groupPercent', `how much of its group would be down is not known for ${what}`) ?? []),
+    ...unknown.flatMap((what) => unknownFor(input, 'groupPercent', `cannot tell how much of the group would be down for ${what}`) ?? []),
     ...sums.flatMap((sum) => {
       const { group, isWeighted, size, down, taken } = sum;
       const passed = taken > 0 ? passedLimits(input, 'groupPercent', (limit) => passesShare(sum, limit)) : undefined;
@@ -237,34 +237,34 @@ function tooMuchOfGroup(input: GuardInput): string[] {
 function tooManyMembersDown(input: GuardInput): string | undefined {
   const targets = input.faults.flatMap(takenAtOnce);
   const sum = quorumSum(targets, input.inventory);
-  if (!sum) return input.environment.etcd && unknownFor(input, 'etcdMembersDown', 'how many etcd members would be down is not known');
+  if (!sum) return input.environment.etcd && unknownFor(input, 'etcdMembersDown', 'cannot tell how many etcd members would be down');
   const doubtful = mayHostMembers(targets, input.inventory);
   const down = sum.down + sum.taken;
   const passed = passedLimits(input, 'etcdMembersDown', (limit) => down > limit);
   if (passed !== undefined) return `${count(down, 'etcd member')} would be down (${sum.down} not healthy now + ${sum.taken} to be taken), ${passed}`;
   const mayPass = passedLimits(input, 'etcdMembersDown', (limit) => down + doubtful > limit);
-  return mayPass && `${count(down + doubtful, 'etcd member')} might be down, as it is not known on which machines ${doubtful} of them are, and ${mayPass}`;
+  return mayPass && `${count(down + doubtful, 'etcd member')} might be down, since the machines of ${doubtful} of them are unknown, and ${mayPass}`;
 }
 
-/** Whatever this plan would hit: a drill that means to lose quorum does so on a day when a member is down already. */
+/** Regardless of this plan's targets: a drill that permits quorum loss will cause it on a day when a member is already down. */
 function quorumLossForbidden({ scenario, environment }: GuardInput): string | undefined {
   if (environment.limits.quorumLoss !== 'never' || scenario.limits.quorumLoss !== 'expected') return undefined;
-  return `drill ${scenario.name} says limits.quorumLoss: expected, and environment ${environment.name} says limits.quorumLoss: never; run it where etcd may lose its quorum`;
+  return `drill ${scenario.name} says limits.quorumLoss: expected, but environment ${environment.name} says limits.quorumLoss: never; run it where etcd may lose its quorum`;
 }
 
 function quorumLost({ scenario, environment, faults, inventory }: GuardInput): string | undefined {
   const takes = targetsOf(faults).length > 0;
   if (!environment.etcd || !takes || scenario.limits.quorumLoss === 'expected') return undefined;
   const sum = quorumSum(faults.flatMap(takenAtOnce), inventory);
-  if (!sum) return `the quorum sum could not be worked out: etcd did not tell its members; ${lookAgain}`;
-  const unless = environment.limits.quorumLoss === 'never' ? selectFewer : 'a drill that means to says limits.quorumLoss: expected';
+  if (!sum) return `the quorum sum could not be worked out: etcd did not list its members; ${lookAgain}`;
+  const unless = environment.limits.quorumLoss === 'never' ? selectFewer : 'if that is intended, set limits.quorumLoss: expected';
   if (!sum.holds) return `etcd would lose quorum: ${describeSum(sum)}; ${unless}`;
   const doubtful = mayHostMembers(faults.flatMap(takenAtOnce), inventory);
   if (sum.voters - sum.down - sum.taken - doubtful >= sum.needed) return undefined;
-  return `etcd might lose quorum: ${describeSum(sum)}, but ${count(doubtful, 'more voter')} may be on the machines to be hit, as it is not known where they are; give members host names that are the Name tags of their machines, or ${unless}`;
+  return `etcd might lose quorum: ${describeSum(sum)}, but ${count(doubtful, 'more voter')} may be on the machines to be hit, since their location is unknown; use the Name tags of the machines as member host names, or ${unless}`;
 }
 
-/** How many healthy voters whose machines nobody knows may be on machines that host none that is known. */
+/** How many healthy voters with unknown machines could be on targets that host no known member. */
 function mayHostMembers(targets: readonly Target[], inventory: Inventory): number {
   const homeless = inventory.etcd?.members.filter(
     (member) => !member.learner && member.instanceId === undefined && isHealthy(member, inventory) && !targets.some(({ etcdMember }) => etcdMember === member.id),
@@ -285,8 +285,8 @@ function namespaceNotAllowed({ scenario, environment, faults }: GuardInput): str
     if (outside.length === 0) return [];
     const which = [...new Set(outside.map(({ namespace }) => namespace))].join(', ');
     return [
-      `fault ${id} would hit ${listed(outside.map(({ name }) => name), 3)} in ${which}, and environment ${environment.name} allows ${allowed.join(', ') || 'no namespace'}; ` +
-        'a drill that means to says limits.namespaces',
+      `fault ${id} would hit ${listed(outside.map(({ name }) => name), 3)} in ${which}, but environment ${environment.name} allows ${allowed.join(', ') || 'no namespace'}; ` +
+        'if that is intended, set limits.namespaces',
     ];
   });
 }
@@ -309,7 +309,7 @@ function tooManyNodes(input: GuardInput): string | undefined {
   return passed && `${count(nodes, 'node')} would be hit, ${passed}`;
 }
 
-/** A drill has to say that it takes every replica of something; the environment may forbid that it says so. */
+/** A drill must say explicitly that it takes every replica of a workload; the environment may forbid that. */
 function tooManyPodsOfWorkload(input: GuardInput): string[] {
   const { scenario, faults, inventory } = input;
   if (!inventory.kubernetes) return [];
@@ -320,7 +320,7 @@ function tooManyPodsOfWorkload(input: GuardInput): string[] {
     const passed = passedLimits(input, 'podsOfWorkload', (limit) => total > mostDown(limit, desired));
     if (passed !== undefined) return [`${sum}, ${passed}`];
     const noneStays = scenario.limits.podsOfWorkload === undefined && total > mostDown(undefined, desired);
-    return noneStays ? [`${sum}, and none would stay; a drill that means to says limits.podsOfWorkload: all`] : [];
+    return noneStays ? [`${sum}, leaving none; if that is intended, set limits.podsOfWorkload: all`] : [];
   });
 }
 
@@ -340,7 +340,7 @@ function targetsOf(faults: readonly PlannedFault[]): PlannedFault['targets'] {
   return faults.flatMap((fault) => fault.targets);
 }
 
-/** What a limit is about, where that can't be told; undefined where there is no such limit. */
+/** The refusal when a limited quantity is unknown; undefined if no such limit is set. */
 function unknownFor({ scenario, environment }: GuardInput, key: 'zones' | 'groupPercent' | 'etcdMembersDown', says: string): string | undefined {
   const limit = scenario.limits[key] ?? environment.limits[key];
   return limit === undefined ? undefined : `${says}, and limits.${key} is ${limit}; ${lookAgain}`;

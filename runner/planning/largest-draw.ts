@@ -1,13 +1,12 @@
 import type { PlannedFault, Target } from '../core/index.ts';
 
 /**
- * The targets that are hit at the worst: all, or where others draw them, as many as can come together. Those that come first are drawn
- * if that is possible at all.
+ * The worst-case targets: all of them or, if another tool draws them, as many as can be drawn together. Earlier ones are preferred where possible.
  */
 export function largestDraw({ targets, draws }: Pick<PlannedFault, 'targets' | 'draws'>): readonly Target[] {
   if (!draws) return targets;
   const drawn = draws.map(() => new Set<string>());
-  // One may be in several draws: it makes room where another draw can have it as well.
+  // A target may be in several draws: it makes room if another draw can take it.
   const place = (id: string, tried: Set<number>): boolean =>
     draws.some(({ of, most }, index) => {
       if (tried.has(index) || !of.includes(id)) return false;

@@ -3,13 +3,13 @@ import type { Environment } from '../environment/index.ts';
 import type { Kinds, Permissions } from '../kinds/index.ts';
 import { asksForPods } from './target-policy.ts';
 
-/** What faults may hit where they name no namespace: what the environment allows, and what the drill says besides. Undefined: all. */
+/** The namespaces for faults that name none: those the environment allows, plus those the drill adds. Undefined: all. */
 export function allowedNamespaces(environment: Pick<Environment, 'kubernetes'> | undefined, { namespaces = [] }: Pick<Scenario['limits'], 'namespaces'> = {}): readonly string[] | undefined {
   const allowed = environment?.kubernetes?.namespaces ?? [];
   return allowed.length === 0 ? undefined : [...new Set([...allowed, ...namespaces])];
 }
 
-/** Whether a kind has to know the pods of a cluster: of some namespaces, of all, or of none. */
+/** Whose pods a kind needs to know: those of some namespaces, of all, or of none. */
 export function podsSeenBy({ rbac = [] }: Permissions): 'some' | 'all' | 'none' {
   const lists = rbac.filter(({ resources, verbs }) => resources.includes('pods') && verbs.includes('list'));
   return lists.length === 0 ? 'none' : lists.every(({ namespaced }) => namespaced) ? 'some' : 'all';
@@ -18,7 +18,7 @@ export function podsSeenBy({ rbac = [] }: Permissions): 'some' | 'all' | 'none' 
 /**
  * The namespaces whose pods and workloads have to be known before this drill may break anything.
  *
- * @returns undefined: all of the cluster. On a machine or a node there may be pods of any.
+ * @returns undefined for the whole cluster: a machine or node may run pods from any namespace.
  */
 export function namespacesHit({ faults, limits }: Pick<Scenario, 'faults' | 'limits'>, kinds: Kinds, environment: Environment): readonly string[] | undefined {
   const places = new Set<string>();

@@ -11,13 +11,13 @@ export function missingBounds({ enter, limits, optIn }: Pick<Environment, 'enter
   return missing.flatMap(([bound, isMissing]) => (isMissing ? bound : []));
 }
 
-/** What to tell whoever runs drills in an environment without them; undefined where there is nothing to tell. */
+/** The warning for an environment that lacks them; undefined if nothing is missing. */
 export function openLimits(environment: Environment): string | undefined {
   const missing = missingBounds(environment);
   if (missing.length === 0) return undefined;
   const open = { limits: 'how much', optIn: 'what' };
   return (
-    `environment ${environment.name} has no ${missing.join(' and no ')}, so only each drill itself bounds ${missing.map((bound) => open[bound]).join(' and ')} it hits; ` +
-    `the next major version of firedrill will refuse drills there; firedrill plan and firedrill doctor propose what to add`
+    `environment ${environment.name} has no ${missing.join(' and no ')}, so only the drill itself limits ${missing.map((bound) => open[bound]).join(' and ')} it hits; ` +
+    `the next major version of firedrill will refuse drills there; firedrill plan and firedrill doctor suggest what to add`
   );
 }

@@ -5,8 +5,8 @@ import { kubectl } from '../recovery/index.ts';
 import type { AffectedResource } from './affected-resources.ts';
 
 /**
- * What somebody types to let drills hit these: a namespace stands for its pods, and a machine for its like, as the next plan may draw
- * another one. Nothing where a pattern doesn't tell which value is meant.
+ * The commands that opt these targets in. They label a pod's whole namespace and tag all similar machines, since the next plan may draw a different
+ * target. Empty if the opt-in is a pattern, whose value is ambiguous.
  */
 export function optInCommands(things: readonly AffectedResource[], environment: Environment, inventory: Inventory): string[] {
   const { tags = {}, labels = {} } = environment.optIn ?? {};
@@ -26,7 +26,7 @@ function awsCommands(things: readonly AffectedResource[], tags: Readonly<Record<
   const { region, profile, endpoint } = aws;
   const to = ['--region', region, ...(profile === undefined ? [] : ['--profile', profile]), ...(endpoint === undefined ? [] : ['--endpoint-url', endpoint])];
   const command = (...words: readonly string[]): string => ['aws', ...words, ...to].map(quoted).join(' ');
-  // In this syntax a comma ends a text that has no quotes.
+  // In this syntax, a comma ends an unquoted string.
   const part = (text: string): string => (/[,"'[\]{}]/.test(text) ? JSON.stringify(text) : text);
   const pairs = Object.entries(tags).map(([key, value]) => `Key=${part(key)},Value=${part(value)}`);
   const hit = inventory.instances.filter(({ id }) => things.some(({ names }) => names.includes(id)));

@@ -4,14 +4,14 @@ import type { OwnPlace } from '../platform/index.ts';
 import { affectedBy } from './affected-resources.ts';
 
 /**
- * Whether the cluster that drills break may be the one in which the harness stands: then the cluster is looked at before
- * anything is broken, whatever the drill is about.
+ * Whether the harness may be running in the cluster that drills break. If so, the cluster is read before anything is broken, whatever the drill is
+ * about.
  */
 export function mayStandIn(place: OwnPlace | undefined, { kubernetes }: Pick<Environment, 'kubernetes'>): boolean {
   return place !== undefined && kubernetes !== undefined;
 }
 
-/** The zone in which the harness stands; undefined when it is no part of this platform, or that isn't known. */
+/** The zone that the harness runs in; undefined if it is outside this platform, or unknown. */
 export function ownZone(place: OwnPlace | undefined, inventory: Inventory): string | undefined {
   if (!place) return undefined;
   const node = ownNode(place, inventory.kubernetes);
@@ -19,8 +19,8 @@ export function ownZone(place: OwnPlace | undefined, inventory: Inventory): stri
 }
 
 /**
- * Why a fault must not be injected by a harness that stands where it strikes: its own pod, its own node, or the zone in which
- * that stands. A harness whose node is no part of this cluster is not concerned.
+ * Why a fault must not be injected if it would hit the harness itself: its pod, its node or its zone. Doesn't apply if its node is outside this
+ * cluster.
  */
 export function hitsItself(fault: PlannedFault, zonesLost: readonly string[], place: OwnPlace | undefined, environment: Environment, inventory: Inventory): string[] {
   if (!place) return [];
@@ -29,9 +29,9 @@ export function hitsItself(fault: PlannedFault, zonesLost: readonly string[], pl
   const node = ownNode(place, kubernetes);
   const machine = ownMachine(place, inventory);
   if (isIn && (!place.node || !place.pod || !place.namespace)) {
-    return ['firedrill runs in the cluster that it breaks, and is not told where: give it POD_NAME, POD_NAMESPACE and NODE_NAME by the downward API, as --emit kubernetes does'];
+    return ['firedrill runs in the cluster that it breaks, but does not know where: give it POD_NAME, POD_NAMESPACE and NODE_NAME through the downward API, as --emit kubernetes does'];
   }
-  if (isIn && kubernetes && !node) return [`firedrill runs in the cluster that it breaks, and its node ${place.node} is none of it; check NODE_NAME, and look again: firedrill plan`];
+  if (isIn && kubernetes && !node) return [`firedrill runs in the cluster that it breaks, but its node ${place.node} is not in that cluster; check NODE_NAME, and look again: firedrill plan`];
   if (!node && !machine) return [];
   const zone = ownZone(place, inventory);
   const { things } = affectedBy(fault, inventory, environment.aws !== undefined);
@@ -41,7 +41,7 @@ export function hitsItself(fault: PlannedFault, zonesLost: readonly string[], pl
   return [
     ...(isOwnNode ? [`fault ${fault.id} would hit node ${place.node}, on which firedrill itself runs; select another, or run it elsewhere`] : []),
     ...(isOwnPod && !isOwnNode ? [`fault ${fault.id} would hit pod ${place.pod} in ${place.namespace}, which is firedrill itself; select others`] : []),
-    ...(zone === undefined && zones.size > 0 ? [`fault ${fault.id} would hit zone ${[...zones].join(', ')}, and in which zone firedrill itself runs is not known; look again: firedrill plan`] : []),
+    ...(zone === undefined && zones.size > 0 ? [`fault ${fault.id} would hit zone ${[...zones].join(', ')}, and the zone that firedrill itself runs in is unknown; look again: firedrill plan`] : []),
     ...(zone !== undefined && zones.has(zone) ? [`fault ${fault.id} would hit zone ${zone}, in which firedrill itself runs; choose another zone, or run it elsewhere`] : []),
   ];
 }
@@ -50,7 +50,7 @@ function ownNode({ node }: OwnPlace, cluster: Cluster | undefined): Cluster['nod
   return cluster?.nodes.find(({ name }) => name === node);
 }
 
-/** The machine that the node is: by the cluster where that is known, else by its name, which is that of the machine. */
+/** The node's machine: from the cluster if it knows, otherwise by the node's name, which is the machine's. */
 function ownMachine(place: OwnPlace, { instances, kubernetes }: Inventory): Inventory['instances'][number] | undefined {
   const id = ownNode(place, kubernetes)?.instanceId;
   if (id !== undefined) return instances.find((instance) => instance.id === id);

@@ -2,14 +2,14 @@ import type { Limits, Scenario } from '../../scenarios/schema.ts';
 import { writtenIn } from '../../scenarios/written-in.ts';
 import type { Environment } from '../environment/index.ts';
 
-/** The limits that a drill and its environment both may set. */
+/** The limits that a drill and its environment may both set. */
 type Shared = 'zones' | 'instances' | 'groupPercent' | 'etcdMembersDown' | 'pods' | 'podsOfWorkload' | 'nodes';
 
 /**
- * Says whose limit is passed, in which file it stands, and how to change it: the drill's, the environment's or both.
+ * Says whose limit is exceeded (the drill's, the environment's or both), which file sets it, and how to change it.
  *
- * @param passes whether this limit is
- * @returns `limits.zones is 0 in drill pod-kill (pod-kill.yaml); select less, or …`; undefined when none is passed
+ * @param passes whether a given limit is exceeded
+ * @returns `limits.zones is 0 in drill pod-kill (pod-kill.yaml); select less, or …`; undefined if none is exceeded
  */
 export function passedLimits<K extends Shared>({ scenario, environment }: { readonly scenario: Scenario; readonly environment: Environment }, key: K, passes: (limit: NonNullable<Limits[K]>) => boolean): string | undefined {
   const parameter = Object.entries(scenario.parameters).find(([, { usedAt }]) => usedAt.includes(`limits.${key}`))?.[0];
@@ -27,7 +27,7 @@ export function passedLimits<K extends Shared>({ scenario, environment }: { read
   return `limits.${key} is ${passed.map(({ says }) => says).join(' and ')}; select less, or ${passed.length > 1 ? 'change both limits' : passed[0]!.change}`;
 }
 
-/** The limits that hold for a drill in its environment: of two the tighter one; both, where that depends on what is hit. */
+/** The limits that apply to a drill in its environment: the tighter of the two, or both if that depends on the targets. */
 export function limitsInForce({ limits: own }: Pick<Scenario, 'limits'>, { limits: { quorumLoss, ...its } }: Pick<Environment, 'limits'>): Readonly<Record<string, unknown>> {
   const allowed = Object.entries(its).filter(([, limit]) => limit !== undefined);
   const both = allowed.map(([key, limit]) => [key, tighter(own[key as Shared], limit)]);

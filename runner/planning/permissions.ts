@@ -16,7 +16,7 @@ export interface Rights {
   readonly platforms: ReadonlySet<EnvironmentPart>;
 }
 
-/** What every look at AWS asks, whatever the kinds are. */
+/** The calls that every AWS inventory makes, whatever the kinds. */
 export const lookActions: readonly string[] = [
   'autoscaling:DescribeAutoScalingGroups',
   'autoscaling:DescribeScalingActivities',
@@ -25,21 +25,20 @@ export const lookActions: readonly string[] = [
   'ec2:DescribeVolumes',
 ];
 
-/** Where they are to run, and how much of it is asked for. */
+/** Where the drills will run, and which permissions to include. */
 export interface RightsOptions {
   readonly environment?: Environment | undefined;
-  /** Those as well that a drill does without where it has to. */
+  /** Include optional ones, which a drill can do without. */
   readonly looks?: boolean;
-  /** Those as well that the harness needs for itself, as the environment has it: for the lock and the watchdog. */
+  /** Include those that the harness itself needs in this environment, for the lock and the watchdog. */
   readonly harness?: boolean;
-  /** Of those, what no run begins without. */
+  /** Include only the harness's permissions that a run can't start without. */
   readonly start?: boolean;
 }
 
 /**
- * The rights that these drills need for breaking, watching and undoing, by a sweep as well. A rule that is enough in a namespace is
- * asked for in that of the selection only; where a drill names none, in those that the environment allows; where that names none either, in the
- * whole cluster. Those for watching the walls of the environment are among them.
+ * The permissions that these drills need to break, watch and undo, including by a sweep, and to watch the environment's walls. A namespaced rule is
+ * requested only in the selection's namespace; if the drill names none, in those that the environment allows; failing that, cluster-wide.
  */
 export function rightsOf(scenarios: readonly Scenario[], kinds: Kinds, { looks: withLooks = false, harness = false, start = false, environment }: RightsOptions = {}): Rights {
   const iam = new Set<string>();
@@ -96,7 +95,7 @@ export function haveUndo(scenarios: readonly Scenario[], kinds: Kinds): boolean 
   return scenarios.some((scenario) => actsOf(scenario).some(({ kind }) => kinds.faults[kind]?.undo !== undefined));
 }
 
-/** What the drills can't do without and the environment file does not name, each a line for people. */
+/** The sections that the drills need and the environment file lacks, one line each. */
 export function absentFrom(environment: Environment, rights: Pick<Rights, 'platforms'>): string[] {
   return absentParts(environment, rights).map((platform) => `the environment file has no section ${platform}, which this needs`);
 }

@@ -16,15 +16,15 @@ export interface PlanInput {
   readonly kinds: Kinds;
   readonly inventory: Inventory;
   readonly seed: number;
-  /** By it, what may be told of from the past is looked at again for a while; left out where there is no time for that. */
+  /** Used to retry for a while when data may be stale; omitted if there is no time for that. */
   readonly clock?: Clock;
 }
 
-/** Nothing is broken yet, and waits for this: the run before may have ended a moment ago. */
+/** Nothing is broken yet, so waiting is harmless, and the previous run may have only just ended. */
 const settlesWithinMs = 30_000;
 const lookAgainMs = 1_000;
 
-/** For {@link PlanContext.again}, of all faults together. */
+/** For {@link PlanContext.again}, shared by all faults. */
 export function lookingAgain(clock: Clock): NonNullable<PlanContext['again']> {
   let untilMs: number | undefined;
   return async () => {
@@ -50,7 +50,7 @@ export async function makePlan({ scenario, world, kinds, inventory, seed, clock 
     const planOn = (some: Inventory): Promise<PlannedFault> => planFault({ spec, zones, world, kinds, inventory: some, seed, lastsMs: maxFaultDurationMs(spec, scenario, world.environment), ...again });
     const fault = await planOn(spec.overlaps ? inventory : left).catch(async (error: unknown) => {
       if (!(error instanceof NothingSelected) || spec.overlaps || faults.length === 0) throw error;
-      // What finds nothing on the whole platform either says so itself.
+      // If the selection matches nothing on the whole platform either, `planOn` throws its own error.
       throw hitAlready(spec, await planOn(inventory), faults);
     });
     faults.push(fault);
@@ -67,10 +67,10 @@ function hitAlready({ id, select }: FaultSpec, { targets }: PlannedFault, earlie
   const own = new Set(targets.map(machineOf));
   const same = earlier.filter((fault) => fault.targets.some((target) => own.has(machineOf(target))));
   const others = (same.length > 0 ? same : earlier).map((fault) => `fault ${fault.id}`).join(', ');
-  return new ExpectedError(`fault ${id}: select ${describeSelect(select)} matches only what is hit already, by ${others}; each fault hits something else unless it has overlaps: true`);
+  return new ExpectedError(`fault ${id}: select ${describeSelect(select)} only matches what is already hit by ${others}; each fault hits something else unless it has overlaps: true`);
 }
 
-/** What a fault takes at any one moment, at the worst: of a rolling one a single target, a member of etcd if there is one. */
+/** The most that a fault takes at any one moment: for a rolling fault a single target, an etcd member if there is one. */
 export function takenAtOnce(fault: PlannedFault): readonly Target[] {
   const { targets, rolling } = fault;
   if (!rolling) return largestDraw(fault);
@@ -93,13 +93,13 @@ export async function planFault({ spec, zones, world, kinds, inventory, seed, la
   const drawn = await planOn(inventory);
   const kept = notToChoose(spec, drawn, world.environment, inventory);
   const plan = kept.length === 0 ? drawn : await planOn(without(inventory, kept)).catch((error: unknown) => {
-    // Nothing else is left: the guard says what is in the way.
+    // Nothing else is left, so let the guard explain the refusal.
     if (error instanceof ExpectedError) return drawn;
     throw error;
   });
   const own = { ...plan, id: spec.id, kind: spec.kind, when: whenOf(spec) };
   if (!spec.rolling) return own;
-  const undone = plan.undo === null ? [] : ['rolling goes only with kinds that are not undone; use a fault for each'];
+  const undone = plan.undo === null ? [] : ['rolling only works with kinds that have no undo; use one fault per target'];
   return { ...own, rolling: true, objections: [...plan.objections, ...undone] };
 }
 
@@ -133,7 +133,7 @@ export function withZones({ select }: { readonly select?: Select | undefined }, 
   };
 }
 
-/** One zone for each `any`, among those in which the first that uses it (faults before probes) finds something. */
+/** One zone for each `any`, among the zones where its first user (faults before probes) matches something. */
 function chooseZones(scenario: Scenario, inventory: Inventory, seed: number, own: string | undefined): Record<string, string> {
   const zones: Record<string, string> = {};
   const faults = scenario.faults.map((spec) => ({ user: `fault ${spec.id}`, select: spec.select }));
@@ -146,7 +146,7 @@ function chooseZones(scenario: Scenario, inventory: Inventory, seed: number, own
       // The harness stays out of what it breaks, where it can.
       const elsewhere = candidates.filter((one) => one !== own);
       const [drawn] = seeded(seedFor(seed, `zone ${choice.any}`)).sample(elsewhere.length > 0 ? elsewhere : candidates, 1);
-      if (drawn === undefined && zonesWith(rest, inventory).length > 0) throw new NothingSelected(`${user}: nothing that matches ${describeSelect(rest)} has a zone; machines get theirs in the environment file, nodes by the label topology.kubernetes.io/zone`);
+      if (drawn === undefined && zonesWith(rest, inventory).length > 0) throw new NothingSelected(`${user}: nothing that matches ${describeSelect(rest)} has a zone; machines get theirs in the environment file, nodes from the label topology.kubernetes.io/zone`);
       if (drawn === undefined) throw new NothingSelected(`${user}: no zone has anything that matches ${describeSelect(rest)}; ${whatIsThere(rest, inventory)}`);
       zones[choice.any] = drawn;
     }
@@ -154,7 +154,7 @@ function chooseZones(scenario: Scenario, inventory: Inventory, seed: number, own
   return zones;
 }
 
-/** The zones of what a selection means: pods where it says so, else machines, nodes where it names none. */
+/** The zones of what a selection matches: pods if it selects pods, otherwise machines, or nodes if it names no machines. */
 function zonesWith(select: Select, { kubernetes, ...inventory }: Inventory): string[] {
   if (selectsPods(select)) return kubernetes ? matchPods(kubernetes, select).map(({ zone }) => zone) : [];
   const bare = select.role === undefined && select.tags === undefined && select.leader === undefined && select.follower === undefined;
@@ -169,7 +169,8 @@ function whenOf(spec: FaultSpec): string {
 }
 
 /**
- * How far these faults reach: of what others draw, all count for zones that may be lost, and as many as are drawn for machines.
+ * The blast radius of these faults. If another tool draws the targets, all candidates count towards lost zones, but only the number drawn towards
+ * machines.
  *
  * @param inventory as it was before anything of the drill was broken
  */
@@ -213,7 +214,7 @@ export function quorumSum(targets: readonly Target[], inventory: Inventory): Quo
   return { voters: voters.length, down, taken, needed, holds: voters.length - down - taken >= needed };
 }
 
-/** How many members are pods that workloads lose at once: which of them, their controllers decide. */
+/** How many members run in pods that workloads lose at once; their controllers decide which. */
 function takenWithWorkloads(targets: readonly Target[], { kubernetes }: Inventory, inPods: ReadonlyMap<string, string>): number {
   const members = kubernetes?.pods.filter(({ uid }) => inPods.has(uid)) ?? [];
   const workloads = targets.filter(({ kind }) => kind === 'workload');

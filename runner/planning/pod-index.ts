@@ -1,6 +1,6 @@
 import type { Cluster, Pod } from '../core/index.ts';
 
-/** A cluster's pods by what the guard asks for. It is asked hundreds of times while the limits that fit a drill are searched for. */
+/** A cluster's pods, indexed for the guard, which runs hundreds of times in the search for limits that fit a drill. */
 export interface PodIndex {
   readonly byUid: ReadonlyMap<string, Pod>;
   /** Those that aren't being deleted, by {@link ownerKey}. */
@@ -14,7 +14,7 @@ export interface PodCount {
 
 const known = new WeakMap<Cluster, PodIndex>();
 
-/** @param cluster not changed any more */
+/** @param cluster must not change afterwards */
 export function indexPods(cluster: Cluster): PodIndex {
   const before = known.get(cluster);
   if (before) return before;
@@ -32,7 +32,7 @@ export function indexPods(cluster: Cluster): PodIndex {
   return index;
 }
 
-/** @param ref `deployment/web`; `pod/x` for one that stands alone */
+/** @param ref `deployment/web`; `pod/x` for a standalone pod */
 export function ownerKey(namespace: string, ref: string): string {
   return `${namespace}/${ref}`;
 }

@@ -23,15 +23,15 @@ import { asksForPods } from './target-policy.ts';
 import { demandsOf } from './traffic/demands.ts';
 import { vantageWarnings } from './traffic/vantage.ts';
 
-/** One look, and how long failed looks are tried again. */
+/** The timeout of one discovery, and how long failures are retried. */
 const lookDeadlineMs = 30_000;
 const lookForMs = 30_000;
-/** Kinds of faults look for themselves, and wait until what an earlier run has left is not told of any more. */
+/** Fault kinds make their own queries, and wait until an earlier run's leftovers are no longer reported. */
 const planDeadlineMs = 90_000;
-/** Each longer than the one before: an API that is asked too much is asked less. */
+/** The pauses grow, to back off from an overloaded API. */
 const lookAgainAfterMs = { first: 300, most: 5_000 };
 
-/** How often etcd is looked at before a member counts as not healthy, and the pause between two looks. */
+/** How many times etcd is checked before a member counts as unhealthy, and the pause between checks. */
 const looksInDoubt = 3;
 const doubtForMs = 700;
 
@@ -46,19 +46,19 @@ export interface Prepared {
   readonly refusals: readonly string[];
   /** Who would have to grant something; left out where nothing is missing. */
   readonly deniedBy?: Lacks['deniedBy'];
-  /** What the drill's SLOs should come to; left out where nobody has asked. */
+  /** The expected outcome of the drill's SLOs; omitted unless requested. */
   readonly expects?: readonly Expectation[];
-  /** Earlier runs to compare the responses with; left out where nobody has asked. */
+  /** Earlier runs to compare the responses with; omitted unless requested. */
   readonly counterparts?: readonly Counterpart[];
-  /** What is worth thinking about, and no reason to refuse; left out where there is nothing. */
+  /** Things to consider that are no reason to refuse; omitted if there are none. */
   readonly warnings?: readonly string[];
-  /** What can't be tried before something is broken, a sentence each; left out where there is nothing. */
+  /** What can't be tested before something is broken, one sentence each; omitted if there is nothing. */
   readonly untried?: readonly string[];
-  /** Connections of which nobody checks whom they reach; left out where there is none. */
+  /** Connections whose peer is not verified; omitted if there are none. */
   readonly unverified?: readonly UnverifiedLink[];
   /** The environment's name as the user typed it, for one that is protected. */
   readonly allowProtected?: string | undefined;
-  /** A second person's word for this plan. */
+  /** A second person's approval of this plan. */
   readonly approval?: GivenApproval | undefined;
 }
 
@@ -73,7 +73,7 @@ export async function prepare(input: {
   kinds: Kinds;
   seed: number;
   clock: Clock;
-  /** Asks the platform what it does not grant; not asked when left out. */
+  /** Checks for missing permissions; skipped if omitted. */
   shortcomings?: (instancesFor: InstancesFor) => Promise<Lacks>;
   allowProtected?: string | undefined;
   /** As {@link requireVerifiedTls} found them. */
@@ -89,7 +89,7 @@ export async function prepare(input: {
   const planHash = fingerprint({ scenario, environment: world.environment, identity, plan, seed });
   const absent = absentFrom(world.environment, rightsOf([scenario], kinds, { environment: world.environment })).map((line) => `${line}: add it there`);
   const lacks = await patiently<Lacks>(world, clock, async () => (await input.shortcomings?.(instancesByAction(plan, inventory, kinds))) ?? { says: [], deniedBy: [] });
-  // Before that is fixed they have nothing to look at, or may not.
+  // Until that is fixed, probes have nothing to look at, or no permission to.
   if (absent.length + lacks.says.length === 0) await patiently(world, clock, () => suitAll(input, plan, inventory));
   const atEtcd = await lacksAtEtcd([scenario], world);
   const span = { wallMs: clock.wall(), takesMs: longestDrillMs(scenario, plan.faults) };
@@ -142,7 +142,7 @@ function requireWalls({ abort }: Scenario, environment: World['environment']): v
   }
 }
 
-/** @throws ExpectedError when a probe can't work as the drill has it */
+/** @throws ExpectedError when a probe can't work as the drill configures it */
 export async function suitAll({ scenario, world, kinds, clock }: Pick<Parameters<typeof prepare>[0], 'scenario' | 'world' | 'kinds' | 'clock'>, plan: Plan, inventory: Inventory): Promise<void> {
   const kubernetes = world.environment.kubernetes && watchCluster({ api: async () => (await world.kubernetes()).connection, namespaces: world.environment.kubernetes.namespaces, clock, note: () => {} });
   for (const [name, spec] of Object.entries({ ...scenario.probes, ...wallsOf(world.environment).probes })) {
@@ -157,7 +157,7 @@ export async function suitAll({ scenario, world, kinds, clock }: Pick<Parameters
   }
 }
 
-/** Each fault may select others, and rights depend on their tags. What no fault needs for itself is about all of them. */
+/** Each fault may select different instances, and permissions depend on their tags. An action that no particular fault needs is checked against all of them. */
 function instancesByAction(plan: Plan, inventory: Inventory, kinds: Kinds): InstancesFor {
   return (action) => {
     const faults = plan.faults.filter(({ kind }) => kinds.faults[kind]?.permissions.iam.includes(action));
@@ -165,7 +165,7 @@ function instancesByAction(plan: Plan, inventory: Inventory, kinds: Kinds): Inst
   };
 }
 
-/** The ids of the instances that faults are about, by themselves, as nodes or by their groups; and what these groups launch, once for each template. */
+/** The ids of the instances that faults affect, directly, as nodes or through their groups; and what those groups launch, once per template. */
 function instancesOf({ faults }: Pick<Plan, 'faults'>, { kubernetes, instances, groups: all }: Inventory): (string | Launch)[] {
   const groups = new Set(faults.flatMap((fault) => fault.groups ?? []));
   const grouped = instances.flatMap(({ id, group, state }) => (group !== undefined && groups.has(group) && state === 'running' ? [id] : []));
@@ -177,8 +177,8 @@ function instancesOf({ faults }: Pick<Plan, 'faults'>, { kubernetes, instances, 
 }
 
 /**
- * Nothing is broken yet: a member that is silent, or follows nobody, may only have been late for a harness that was busy
- * starting, or be in the middle of an election. It is looked at again before a drill is refused for it.
+ * Nothing is broken yet, so a member that is silent or has no leader may just have been slow while the harness was starting, or be in an election. It
+ * is checked again before the drill is refused.
  */
 async function discoverPatiently(world: World, clock: Clock, needs: Needs): Promise<{ identity: Identity; inventory: Inventory }> {
   for (let look = 1; ; look += 1) {
@@ -189,16 +189,16 @@ async function discoverPatiently(world: World, clock: Clock, needs: Needs): Prom
 }
 
 /**
- * The platform as it is now, and whose it is. A look that fails is tried again for a while: an API that throttles, a name
- * server that is slow for a moment are no reason to give up.
+ * The current state and identity of the platform. Failures are retried for a while: a throttling API or a briefly slow name server is no reason to
+ * give up.
  *
- * @throws ExpectedError when it can't be told; the reason of `stop` when that aborts
+ * @throws ExpectedError if it can't be read; the reason of `stop` when that aborts
  */
 export async function discover(world: World, clock: Clock, needs: Needs, stop?: AbortSignal): Promise<{ identity: Identity; inventory: Inventory }> {
   return patiently(world, clock, look, { stop });
 
   async function look(signal: AbortSignal): Promise<{ identity: Identity; inventory: Inventory }> {
-    // Loaded before anything is asked, as all that takeInventory needs.
+    // Loaded before any request is made, like everything takeInventory needs.
     if (world.environment.aws) await Promise.all([world.sts(), world.ec2()]);
     const [asked, inventory] = await Promise.all([world.environment.aws ? askAws(world, signal) : undefined, takeInventory(world, { ...needs, kubernetes: needs.kubernetes || asksForPods(world.environment) }, signal)]);
     const aws = asked ? withGroups(asked, inventory) : { accountId: undefined };

@@ -9,7 +9,7 @@ import { missingBounds } from './open-limits.ts';
 import { makePlan } from './plan.ts';
 import { proposeOptIn, type BoundsInput, type Draw } from './propose-opt-in.ts';
 
-/** How often the targets of a drill are drawn: another draw may hit a larger node, or a zone with more machines. */
+/** How many times the targets of a drill are drawn: another draw may hit a larger node, or a zone with more machines. */
 const draws = 5;
 
 export interface ProposalInput {
@@ -22,8 +22,7 @@ export interface ProposalInput {
 }
 
 /**
- * The `limits` and `optIn` that an environment file lacks: as tight as they can be while these drills still run on the platform as
- * it is. Touches nothing.
+ * The `limits` and `optIn` that an environment file lacks: the tightest that still let these drills run on the platform as it is. Touches nothing.
  *
  * @returns YAML to add to the file, ending in a newline; only comments where no drill can be planned there
  */
@@ -43,15 +42,15 @@ export async function proposeLimits({ scenarios, world, kinds, inventory, identi
   const [why] = failed.values();
   if (planned.length === 0) return comment(`nothing to propose: ${listed([...failed.keys()], 3)} can't be planned here (${why})`);
   const left = failed.size === 0 ? '' : comment(`not counted, as they can't be planned here: ${listed([...failed.keys()], 3)}`);
-  return `${comment(`as tight as ${listed(planned, 3)} can have it`)}${left}${boundsFor({ environment: world.environment, inventory, identity, drawn })}`;
+  return `${comment(`the tightest that still allows ${listed(planned, 3)}`)}${left}${boundsFor({ environment: world.environment, inventory, identity, drawn })}`;
 }
 
-/** The same for what was drawn already, without the words around it. */
+/** The same for existing draws, without the comments. */
 export function boundsFor(input: BoundsInput): string {
   const { environment, drawn, inventory, identity } = input;
   const refusals = (environment: Environment, { scenario, plan: { faults } }: Draw): string[] => refusalsFor({ scenario, environment, inventory, before: inventory, faults, hit: [], identity });
   const before = drawn.map((draw) => new Set(refusals(environment, draw)));
-  /** Whether the guard has no more against these drills than it has now. */
+  /** Whether the guard raises no new objections to these drills. */
   const stillRuns = (more: Partial<Environment>): boolean => drawn.every((draw, index) => refusals({ ...environment, ...more }, draw).every((reason) => before[index]!.has(reason)));
 
   const missing = missingBounds(environment);
@@ -61,7 +60,7 @@ export function boundsFor(input: BoundsInput): string {
 
 type Limits = Environment['limits'];
 
-/** What each limit is about: it means nothing where the file has no such part. */
+/** The section that each limit belongs to: without that section, it means nothing. */
 const limitsOf = { aws: ['zones', 'instances'], etcd: ['etcdMembersDown'], kubernetes: ['nodes', 'pods'] } as const;
 
 function smallestLimits(environment: Environment, drawn: readonly Draw[], stillRuns: (limits: Limits) => boolean): Limits {
@@ -80,10 +79,10 @@ function smallestLimits(environment: Environment, drawn: readonly Draw[], stillR
   return limits;
 }
 
-/** No platform has so many of anything. */
+/** No platform has this many of anything. */
 const most = 2 ** 20;
 
-/** The smallest number from `from` on that is enough, where every larger one is, too; undefined when none is. */
+/** The smallest sufficient number from `from` up, given that every larger one is sufficient too; undefined if there is none. */
 function smallest(from: number, isEnough: (limit: number) => boolean): number | undefined {
   if (isEnough(from)) return from;
   let [tooFew, enough] = [from, Math.max(1, from * 2)];
@@ -99,7 +98,7 @@ function smallest(from: number, isEnough: (limit: number) => boolean): number | 
   return enough;
 }
 
-/** In one line, whatever the text has in it. */
+/** Always one line, whatever the text contains. */
 function comment(text: string): string {
   return `# ${text.replaceAll(/\s+/g, ' ')}\n`;
 }

@@ -5,7 +5,7 @@ import type { Environment } from '../environment/index.ts';
 import type { Identity } from '../platform/index.ts';
 import { affectedBy, type AffectedResource } from './affected-resources.ts';
 
-/** What a drill would hit, by one draw. */
+/** What a drill would hit, in one draw. */
 export interface Draw {
   readonly scenario: Scenario;
   readonly plan: Plan;
@@ -20,10 +20,10 @@ export interface BoundsInput {
 
 type OptIn = NonNullable<Environment['optIn']>;
 
-/** Marks that tell one thing from its like, or change with each rollout: whoever asked for them would lock the next one out. */
+/** Tags and labels that are unique to one resource, or change with each rollout: requiring them would lock out its replacement. */
 const passing = /^(aws:|Name$|firedrill|eks:|karpenter)|hash$|pod-name$|pod-index$|hostname$|generation$|[Vv]ersion$/;
 
-/** Where nothing is in common, somebody has to mark what may be hit. */
+/** If the targets have nothing in common, the user has to mark what may be hit. */
 const toBeGiven = { chaos: 'allowed' };
 
 /**
@@ -47,7 +47,7 @@ export function proposeOptIn({ environment, inventory, drawn }: BoundsInput, sti
   const isWhole = Object.values(optIn).every((marks) => Object.keys(marks).length > 0);
   if (isWhole && stillRuns(optIn)) return stringify({ optIn });
   const given: OptIn = Object.fromEntries(Object.keys(optIn).map((kind) => [kind, toBeGiven]));
-  return `# what these drills hit has nothing in common: first give this to all that may be hit\n${stringify({ optIn: given }, { aliasDuplicateObjects: false })}`;
+  return `# what these drills hit has nothing in common: first add this to everything that may be hit\n${stringify({ optIn: given }, { aliasDuplicateObjects: false })}`;
 }
 
 /** What all of them have: with the same value, or one that a role of the environment file describes. */

@@ -1,6 +1,6 @@
 import { clusterRules, type RbacRule } from '../kinds/index.ts';
 
-/** A rule, and where it has to hold. */
+/** A rule, and its scope. */
 export interface ScopedRule {
   readonly apiGroup: string;
   readonly resource: string;
@@ -9,11 +9,11 @@ export interface ScopedRule {
   readonly namespace: string | undefined;
 }
 
-/** Rules as they are found, each said once. */
+/** Collects rules, without duplicates. */
 export class RuleSet {
   readonly #rules = new Map<string, { readonly rule: Omit<ScopedRule, 'verbs'>; readonly verbs: Set<string> }>();
 
-  /** @param places in which namespaces it has to hold; undefined: in the whole cluster. What belongs to no namespace holds there anyway. */
+  /** @param places the namespaces it must apply in; undefined: cluster-wide. Cluster-scoped resources always are. */
   add({ apiGroups, resources, verbs, namespaced }: RbacRule, places: readonly string[] | undefined): void {
     for (const namespace of (namespaced ? places : undefined) ?? [undefined]) {
       for (const apiGroup of apiGroups) {
@@ -27,7 +27,7 @@ export class RuleSet {
     }
   }
 
-  /** Sorted. What holds in the whole cluster is not said for a namespace again. */
+  /** Sorted. Cluster-wide rules aren't repeated for a namespace. */
   all(): ScopedRule[] {
     const rules = [...this.#rules.values()].map(({ rule, verbs }) => ({ ...rule, verbs: [...verbs].sort() }));
     const everywhere = rules.filter(({ namespace }) => namespace === undefined);
@@ -52,7 +52,7 @@ const watchdogRules: readonly RbacRule[] = [
   { apiGroups: ['batch'], resources: ['jobs'], verbs: ['create', 'delete'], namespaced: true },
 ];
 
-/** By which a sweep finds the Secrets that watchdogs have left. */
+/** Lets a sweep find the Secrets that watchdogs left. */
 const sweepRule: RbacRule = { apiGroups: [''], resources: ['secrets'], verbs: ['list'], namespaced: true };
 
 /** Where the harness keeps its lock and its watchdog, if in Kubernetes. */
@@ -62,9 +62,9 @@ export interface HarnessPlaces {
 }
 
 /**
- * Adds what the harness needs for itself, whatever the drill: for its lock, for its watchdog, and to know the cluster.
+ * Adds what the harness needs for itself, whatever the drill: for its lock, for its watchdog, and to identify the cluster.
  *
- * @param looks with what it does without where it has to
+ * @param looks include optional permissions
  */
 export function addHarnessRules(rules: RuleSet, { lock, watchdog }: HarnessPlaces, looks = true): void {
   for (const rule of clusterRules) rules.add(rule, undefined);
@@ -72,7 +72,7 @@ export function addHarnessRules(rules: RuleSet, { lock, watchdog }: HarnessPlace
   if (watchdog?.job && looks) rules.add(sweepRule, [watchdog.job.namespace]);
 }
 
-/** Those of them without which no run begins. */
+/** The subset that a run can't start without. */
 export function addStartRules(rules: RuleSet, { lock, watchdog }: HarnessPlaces): void {
   if (lock?.lease) rules.add(lockRule, [lock.lease.namespace]);
   if (watchdog?.job) for (const rule of watchdogRules) rules.add(rule, [watchdog.job.namespace]);
@@ -88,7 +88,7 @@ export interface Role {
 
 const apiVersion = 'rbac.authorization.k8s.io/v1';
 
-/** A ClusterRole for what holds in the whole cluster, and a Role for each namespace. */
+/** A ClusterRole for the cluster-wide rules, and a Role for each namespace. */
 export function rolesFor({ rbac }: { readonly rbac: readonly ScopedRule[] }): Role[] {
   const scopes = [...new Set(rbac.map(({ namespace }) => namespace))];
   return scopes.map((namespace) => ({
@@ -112,7 +112,7 @@ export type Subject = Account | { readonly user: string };
 
 const apiGroup = 'rbac.authorization.k8s.io';
 
-/** What gives these roles to somebody; nothing without anybody. */
+/** The bindings that grant these roles to the subjects; none if there are no subjects. */
 export function bindingsFor(roles: readonly Role[], subjects: readonly Subject[]): object[] {
   if (subjects.length === 0) return [];
   return roles.map(({ kind, metadata }) => ({

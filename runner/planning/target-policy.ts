@@ -10,12 +10,12 @@ export function asksForPods({ optIn, deny, kubernetes }: Pick<Environment, 'optI
   return kubernetes !== undefined && (deny !== undefined || optIn?.labels !== undefined);
 }
 
-/** What a fault touches that this environment does not allow, and what can't be told of it. */
+/** What a fault touches that this environment doesn't allow, or that can't be checked. */
 export function targetPolicyRefusals(fault: PlannedFault, environment: Environment, inventory: Inventory): string[] {
   const { optIn, deny } = environment;
   if (!optIn && !deny) return [];
   const { things, opaque } = affectedBy(fault, inventory, environment.aws !== undefined);
-  if (things.length === 0) return [`fault ${fault.id} does not tell what it would hit, and environment ${environment.name} says what may be; use another kind of fault`];
+  if (things.length === 0) return [`fault ${fault.id} does not report what it would hit, but environment ${environment.name} restricts what may be hit; use another kind of fault`];
   const bad = new Map<string, string[]>();
   const add = (reason: string | undefined, thing: Pick<AffectedResource, 'says'>): void => {
     if (reason !== undefined) bad.set(reason, [...(bad.get(reason) ?? []), thing.says]);
@@ -24,18 +24,18 @@ export function targetPolicyRefusals(fault: PlannedFault, environment: Environme
     add(whyDenied(thing, environment), thing);
     add(whyOptInUnknown(thing, environment), thing);
   }
-  if (asksForPods(environment)) for (const machine of opaque) add('and which pods run there is not known; look again when the Kubernetes API answers', { says: machine });
+  if (asksForPods(environment)) for (const machine of opaque) add('and the pods running there are unknown; try again when the Kubernetes API answers', { says: machine });
   const unmarked = Map.groupBy(things.filter((thing) => lacksOptIn(thing, environment)), marksOf);
   for (const [what, those] of unmarked) {
     const asked = Object.entries(optIn![what]!).map(([key, value]) => `${key}: ${value}`).join(', ');
     const commands = optInCommands(those, environment, inventory);
-    const reason = `without the opt-in that environment ${environment.name} asks for (optIn.${what} ${asked}); select those that have it, or give it to them${commands.length === 0 ? '' : `: ${commands.join(' && ')}`}`;
+    const reason = `without the opt-in that environment ${environment.name} asks for (optIn.${what} ${asked}); select those that have it, or opt these in${commands.length === 0 ? '' : `: ${commands.join(' && ')}`}`;
     for (const thing of those) add(reason, thing);
   }
   return [...bad].map(([reason, who]) => `fault ${fault.id} would hit ${listed(who, 3)}, ${reason}`);
 }
 
-/** What somebody types to let a fault hit its targets; nothing where they have opted in, or no command can do it. */
+/** The commands that opt a fault's targets in; empty if they already are, or no command can do it. */
 export function optInCommandsFor(fault: PlannedFault, environment: Environment, inventory: Inventory): string[] {
   const { things } = affectedBy(fault, inventory, environment.aws !== undefined);
   return optInCommands(things.filter((thing) => lacksOptIn(thing, environment)), environment, inventory);
@@ -70,7 +70,7 @@ function byMarks(what: 'tags' | 'labels', rules: Readonly<Record<string, string 
   return sources.includes(undefined) ? unknown(`whose ${what} are`, `deny.${what}`) : undefined;
 }
 
-/** What comes down with something that has opted in is covered by that, but for pods where labels are asked for. */
+/** Whatever goes down with an opted-in target is covered by it, except pods if labels are required. */
 function needsOptIn({ kind, because }: AffectedResource, { optIn }: TargetPolicy): boolean {
   return optIn !== undefined && (because === undefined || (kind === 'pod' && because === 'instance' && optIn.labels !== undefined));
 }
@@ -78,7 +78,7 @@ function needsOptIn({ kind, because }: AffectedResource, { optIn }: TargetPolicy
 function whyOptInUnknown(thing: AffectedResource, environment: TargetPolicy): string | undefined {
   if (!needsOptIn(thing, environment)) return undefined;
   const what = marksOf(thing);
-  if (!environment.optIn![what]) return `and environment ${environment.name} asks for an opt-in that only ${what === 'tags' ? 'labels of Kubernetes' : 'tags of AWS'} can tell; add optIn.${what}`;
+  if (!environment.optIn![what]) return `and environment ${environment.name} asks for an opt-in that only ${what === 'tags' ? 'Kubernetes labels' : 'AWS tags'} can give; add optIn.${what}`;
   return thing.marks === undefined && !isMarked(thing, environment) ? unknown(`whose ${what} are`, `optIn.${what}`) : undefined;
 }
 
@@ -94,10 +94,10 @@ function isMarked({ kind, marks, namespaceLabels }: AffectedResource, { optIn }:
 const marksOf = (thing: Pick<AffectedResource, 'kind'>): 'tags' | 'labels' => (hasTags(thing) ? 'tags' : 'labels');
 
 function unknown(what: string, asksFor: string): string {
-  return `${what} not known, and the environment file asks for it (${asksFor}); look again: firedrill plan`;
+  return `${what} not known, and the environment file depends on it (${asksFor}); look again: firedrill plan`;
 }
 
-/** All else has labels. */
+/** Everything else has labels. */
 function hasTags({ kind }: Pick<AffectedResource, 'kind'>): boolean {
   return kind === 'instance' || kind === 'process' || kind === 'member' || kind === 'group' || kind === 'load-balancer';
 }

@@ -3,8 +3,7 @@ import { unverifiedLinks, type UnverifiedLink, type World } from '../platform/in
 import { tlsNotVerified } from './guard.ts';
 
 /**
- * Looks for connections on which TLS is left out or not verified. Asked before anything is dialled: credentials that were sent
- * can't be taken back.
+ * Finds connections without TLS, or with unverified TLS. Called before any connection is made: credentials can't be unsent.
  *
  * @param variables those of this process
  * @returns them, where the environment allows them

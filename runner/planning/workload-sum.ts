@@ -4,7 +4,7 @@ import { indexPods, ownerKey } from './pod-index.ts';
 /** How many pods of one workload would be down: those that are not ready now, and those to be taken. */
 export interface WorkloadSum {
   readonly namespace: string;
-  /** `deployment/web`; `pod/x` for one that stands alone. */
+  /** `deployment/web`; `pod/x` for a standalone pod. */
   readonly ref: string;
   readonly desired: number;
   /** Not ready now; those to be taken are not counted twice. */
@@ -12,7 +12,7 @@ export interface WorkloadSum {
   readonly taken: number;
 }
 
-/** The sum for each workload of which these targets take something. */
+/** The sum for each workload that these targets affect. */
 export function workloadSums(targets: readonly Target[], cluster: Cluster): WorkloadSum[] {
   const sums = new Map<string, WorkloadSum>();
   const add = (namespace: string, ref: string, more: number): void => {
@@ -38,12 +38,12 @@ function isUp(pod: Pod | undefined): boolean {
 function emptySum(namespace: string, ref: string, cluster: Cluster): WorkloadSum {
   const workload = cluster.workloads.find((one) => one.namespace === namespace && one.ref === ref);
   const { all, ready } = indexPods(cluster).ofOwner.get(ownerKey(namespace, ref)) ?? { all: 0, ready: 0 };
-  // A workload that isn't listed (a Job, a custom resource) has as many pods as it should.
+  // A workload that isn't listed (a Job, a custom resource) is assumed to have all its pods.
   const desired = workload?.desired ?? all;
   return { namespace, ref, desired, down: Math.max(0, desired - ready), taken: 0 };
 }
 
-/** The most that may be down under a limit. Without one, something has to stay. */
+/** The most that may be down under a limit. Without one, at least one must stay up. */
 export function mostDown(limit: number | string | undefined, desired: number): number {
   if (limit === 'all') return Infinity;
   if (limit === undefined) return desired - 1;

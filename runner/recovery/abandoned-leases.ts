@@ -4,7 +4,7 @@ import { annotationOf } from './ownership-annotations.ts';
 import { ownershipTagKeys } from './ownership-tags.ts';
 import { listReadable, type Found } from './readable-namespaces.ts';
 
-/** On the Leases of `kube-api` probes: another environment's may belong to a run that is alive. */
+/** Set on the Leases of `kube-api` probes: a Lease from another environment may belong to a live run. */
 export const environmentKey = 'firedrill.dev/environment';
 
 /** A Lease of a probe that nobody renews any more. */
@@ -18,7 +18,7 @@ export interface LeftLease {
 
 export interface LeftLeases {
   readonly leases: readonly LeftLease[];
-  /** The namespaces that were looked through; left out where all were. */
+  /** The namespaces that were searched; omitted if all were. */
   readonly only?: readonly string[];
 }
 
@@ -26,14 +26,14 @@ interface Lease extends KubernetesObject {
   readonly spec?: { readonly renewTime?: string };
 }
 
-/** How long nobody may have renewed one that doesn't name its environment. */
+/** How long a Lease that doesn't name its environment must go unrenewed to count as abandoned. */
 const abandonedMs = 60 * 60_000;
 
 /**
- * Deletes the Leases that probes of dead runs have left. The caller holds the environment's lock, so none of its runs is alive.
+ * Deletes the Leases left by the probes of dead runs. The caller holds the environment's lock, so none of its runs is alive.
  *
  * @param nowMs UTC
- * @returns a text where these credentials may not look for them
+ * @returns the reason, if these credentials may not list them
  */
 export async function deleteLeftLeases(world: World, nowMs: number): Promise<LeftLeases | string> {
   const { kubernetes, name: environment } = world.environment;

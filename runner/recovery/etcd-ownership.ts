@@ -8,9 +8,9 @@ export const etcdAlarm = 'etcd-alarm';
 const answersWithinMs = 3_000;
 const tagsSchema = z.record(z.string(), z.string());
 
-/** An alarm has no room for ownership tags: they are the value of a key beside it. */
+/** An alarm can't carry ownership tags, so they are stored in a separate key. */
 export interface SeenAlarm {
-  /** The id in whose name it was raised, hexadecimal. */
+  /** The member id it was raised for, in hexadecimal. */
   readonly id: string;
   readonly tags: Readonly<Record<string, string>>;
 }
@@ -23,8 +23,8 @@ export function alarmKey(environment: Pick<Environment, 'etcd'>, id: string): st
 }
 
 /**
- * What faults have raised and not ended: all that is marked, whether its alarm is in force or not, and all in force that looks like ours,
- * without tags where its ownership tags are gone. Who may read no keys can't have marked any.
+ * Alarms that faults raised and didn't clear: every tagged one, active or not, and every active one that looks like ours, without tags if those are
+ * gone. A user who can't read keys can't have tagged any.
  */
 export async function alarmsLeft(world: World): Promise<SeenAlarm[]> {
   const { environment } = world;
@@ -50,7 +50,7 @@ function tagsIn(value: string): SeenAlarm['tags'] {
   }
 }
 
-/** A command line for etcd's own tool, for a human to type; it asks for the password. */
+/** An `etcdctl` command line to run by hand; it prompts for the password. */
 export function etcdctl({ etcd }: Pick<Environment, 'etcd'>, ...words: readonly string[]): string {
   const { endpoints = [], tls = {}, username } = etcd ?? {};
   const files = [['--cacert', tls.ca], ['--cert', tls.cert], ['--key', tls.key], ['--user', username]] as const;

@@ -16,12 +16,12 @@ export function annotationsFor(fault: string, lastsMs: number, left: object, con
 export const noAnnotations: Readonly<Record<string, null>> = Object.fromEntries(Object.values(ownershipTagKeys).map((key) => [annotationOf(key), null]));
 
 /**
- * Stands beside the annotations of a Deployment. Those are copied to its ReplicaSets, and come back with a later `rollout undo`,
- * which also removes those of a fault that is under way; labels stay as they are.
+ * Accompanies the annotations on a Deployment. Annotations are copied to its ReplicaSets and come back with a later `rollout undo`, which also
+ * removes those of an active fault; labels are unaffected.
  */
 const hitLabel = 'firedrill.dev/hit';
 
-/** For what marks a Deployment: the value has to stand in its note as well, as `label`. */
+/** For marking a Deployment: the value must also be in its undo note, as `label`. */
 export function hitLabelOf(fault: string, { run }: Pick<FaultContext, 'run'>): { readonly value: string; readonly labels: Labels } {
   const value = createHash('sha256').update(`${run.id}\n${fault}`).digest('hex').slice(0, 16);
   return { value, labels: { [hitLabel]: value } };
@@ -36,23 +36,23 @@ export function cameBack({ annotations, labels }: { readonly annotations?: Label
   return typeof left?.label === 'string' && labels?.[hitLabel] !== left.label;
 }
 
-/** An objection, when somebody's run has marked this Deployment already. */
+/** An objection if another run has already marked this Deployment. */
 export function alreadyHit({ ref, annotations, labels }: Pick<Workload, 'ref' | 'annotations' | 'labels'>): string | undefined {
   if (labels[hitLabel] === undefined) return cameBack({ annotations, labels }) ? undefined : alreadyAnnotated(ref, annotations);
-  return alreadyAnnotated(ref, annotations) ?? `${ref} has the label ${hitLabel} of a run that changed it, and nothing says how it was; put it in order, then remove the label`;
+  return alreadyAnnotated(ref, annotations) ?? `${ref} has the label ${hitLabel} from a run that changed it, but no record of its original state; fix it, then remove the label`;
 }
 
-/** An objection, when somebody's run has marked it already. */
+/** An objection if another run has already marked it. */
 export function alreadyAnnotated(name: string, annotations: Labels | undefined): string | undefined {
   return alreadyTagged(name, tagsOf(annotations));
 }
 
-/** A tag's key as that of an annotation. */
+/** The annotation key for a tag key. */
 export function annotationOf(key: string): string {
   return key.replace(':', '.dev/');
 }
 
-/** Those of the annotations that are ownership tags, by the keys of the tags. */
+/** The annotations that are ownership tags, keyed by tag. */
 export function tagsOf(annotations: Labels = {}): Labels {
   return Object.fromEntries(Object.values(ownershipTagKeys).flatMap((key) => {
     const value = annotations[annotationOf(key)];
@@ -67,12 +67,12 @@ export interface OwnObject<T> {
 }
 
 /**
- * Those of the objects that carry the annotations of this run's fault. One that is gone, was replaced by another of its
- * name, or was never changed isn't among them. Where there are none it looks again for a while: a request that was given
- * up on may still take effect. What is gone, or was restored by others, is told as such.
+ * The objects that carry the annotations of this run's fault. Excludes any that is gone, was replaced by one of the same name, or was never changed.
+ * If there are none it keeps looking for a while, since an abandoned request may still take effect. Objects that are gone, or that others restored,
+ * are reported.
  *
  * @param isHit whether an object is as the fault left it
- * @throws Error for one that is, and whose ownership tags somebody has removed
+ * @throws Error if one is, but somebody has removed its ownership tags
  */
 export async function ownAmong<T extends KubernetesObject>(
   client: KubernetesClient,
@@ -92,25 +92,25 @@ export async function ownAmong<T extends KubernetesObject>(
   for (const ref of refs) {
     const what = `${ref.resource.name.replace(/s$/, '')} ${ref.name}`;
     const found = there.find((one) => one.ref === ref);
-    if (!found) context.notAsBefore?.(`${what} is not there any more`);
+    if (!found) context.notAsBefore?.(`${what} no longer exists`);
     else if (own.includes(found)) continue;
     else if (isHit(found.object, ref.uid)) throw new Error(withoutMarks(what));
-    else context.hadEnded?.(`${what} was as before already`);
+    else context.hadEnded?.(`${what} was already restored`);
   }
   return own;
 }
 
-/** What is said of a thing that is still broken, and whose marks somebody has removed. */
+/** The message for a resource that is still broken, but whose tags somebody has removed. */
 export function withoutMarks(what: string): string {
-  return `${what} is as the fault left it, and does not carry our tags any more: somebody has edited it; restore it by hand`;
+  return `${what} is still as the fault left it, but somebody has removed its ownership tags; restore it by hand`;
 }
 
-/** Whether the object itself carries them: for what was created, whose uid nobody knew before. */
+/** Whether the object itself carries them: for objects that the fault created, whose uid wasn't known in advance. */
 export function isOwn(object: KubernetesObject, fault: string, context: Pick<FaultContext, 'run'>): boolean {
   return isTaggedBy(tagsOf(object.metadata?.annotations), fault, context);
 }
 
-/** Takes pods that had gone before they were hit out of the undo record: that they are not there is no riddle then. */
+/** Removes pods that disappeared before they were hit from the undo record, so that the undo doesn't report them as missing. */
 export async function forgetPods(record: { readonly pods: readonly { readonly uid: string }[] }, gone: readonly string[], { amend }: Pick<InjectContext, 'amend'>): Promise<void> {
   if (gone.length > 0) await amend({ ...record, pods: record.pods.filter(({ uid }) => !gone.includes(uid)) });
 }
@@ -118,9 +118,9 @@ export async function forgetPods(record: { readonly pods: readonly { readonly ui
 const again = { everyMs: 500 };
 
 /**
- * Makes a call again and again while the API gives no answer, or one that passes, until the signal aborts.
+ * Retries a call while the API doesn't answer or fails transiently, until the signal aborts.
  *
- * @throws what the API refused; the signal's reason
+ * @throws the API's refusal, or the signal's reason
  */
 export async function patiently<T>({ clock, signal, note }: Pick<FaultContext, 'clock' | 'signal' | 'note'>, call: () => Promise<T>): Promise<T> {
   let told = '';

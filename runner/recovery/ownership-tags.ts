@@ -12,29 +12,29 @@ export const ownershipTagKeys = {
   drill: 'firedrill:drill',
   /** The fault's id in the drill: one run may have several faults of a kind. */
   fault: 'firedrill:fault',
-  /** UTC: from then on, whoever finds it may take it for left over. */
+  /** UTC: after this time, anyone who finds the resource may treat it as left over. */
   expires: 'firedrill:expires',
-  /** How it is restored when there is no journal: {@link Note} as JSON. What is longer than a tag goes on in `firedrill:undo.2`, … */
+  /** How to restore it without a journal: {@link Note} as JSON. A value too long for one tag continues in `firedrill:undo.2`, … */
   undo: 'firedrill:undo',
 } as const;
 
-/** How long after its time a fault may still be under way, in milliseconds: recovery, undo, a human who looks. */
+/** How long a fault may still be active after its planned end, in milliseconds: time for recovery, undo and a human to look. */
 const graceMs = 2 * 60 * 60_000;
 
 /** What {@link ownershipTagKeys.undo} holds. A change of its shape, or of what a kind leaves, is a new version or a new kind. */
 const noteSchema = z.strictObject({
   v: z.literal(1),
   kind: z.string(),
-  /** The name of the environment, by its file. */
+  /** The name in the environment file. */
   environment: z.string(),
   /** UTC, when it was marked. */
   since: z.iso.datetime(),
-  /** What the kind wrote down about this very thing, originals included. */
+  /** What the kind recorded about this resource, including its original values. */
   left: z.unknown(),
 });
 type Note = z.output<typeof noteSchema>;
 
-/** What AWS allows: characters in a tag's value, tags on a thing. */
+/** AWS's limits: characters per tag value, tags per resource. */
 const longestValue = 256;
 const mostTags = 50;
 
@@ -43,7 +43,7 @@ export type TagContext = Pick<InjectContext, 'run' | 'clock' | 'kind' | 'world'>
 
 /**
  * @param lastsMs how long the fault is to last, as far as the drill says
- * @param left what an undo must know of this thing that the thing itself won't tell any more
+ * @param left what an undo needs to know about this resource and can't read from it later
  */
 export function ownershipTagsFor(fault: string, lastsMs: number, left: object, { run, clock, kind, world }: TagContext): Tags {
   const note: Note = { v: 1, kind, environment: world.environment.name, since: new Date(clock.wall()).toISOString(), left };
@@ -56,37 +56,37 @@ export function ownershipTagsFor(fault: string, lastsMs: number, left: object, {
   };
 }
 
-/** The same, for where a value has an end: what is too long goes on in the next tag. */
+/** The same, where values have a maximum length: the overflow continues in the next tag. */
 export function inTags(marks: Tags): Tags {
   const text = marks[ownershipTagKeys.undo] ?? '';
   const parts = text.match(new RegExp(`.{1,${longestValue}}`, 'g')) ?? [];
   return { ...marks, ...Object.fromEntries(parts.map((part, index) => [index === 0 ? ownershipTagKeys.undo : `${ownershipTagKeys.undo}.${index + 1}`, part])) };
 }
 
-/** Without spaces, at which a value might be trimmed, and with no character that counts as two. */
+/** No spaces, which might get trimmed, and no characters that count as two. */
 function asciiJson(value: object): string {
   return JSON.stringify(value).replaceAll(/[^!-~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }
 
-/** An objection, when AWS wouldn't take the ownership tags: more tags than a thing can have. None when it would. */
+/** An objection if the ownership tags would exceed AWS's limit of tags per resource; otherwise none. */
 export function noRoomFor(name: string, tags: Tags | undefined, left: object, environment: string): string[] {
   const had = Object.keys(tags ?? {}).filter((key) => !key.startsWith('aws:')).length;
   const note: Note = { v: 1, kind: 'k'.repeat(40), environment, since: new Date(0).toISOString(), left };
   const needed = Object.keys(ownershipTagKeys).length - 1 + Math.ceil(asciiJson(note).length / longestValue);
   if (had + needed <= mostTags) return [];
-  return [`${name} has ${had} tags, and ${needed} are needed to say how it is undone; AWS allows ${mostTags}: select less at a time, or remove tags`];
+  return [`${name} has ${had} tags, and ${needed} more are needed to record how to undo the fault; AWS allows ${mostTags}: select fewer targets at a time, or remove tags`];
 }
 
-/** What the ownership tags of one thing say. */
+/** What the ownership tags of one resource say. */
 export interface Mark {
   readonly run: string;
   readonly drill: string;
   readonly fault: string;
-  /** Undefined when it can't be understood: a newer firedrill made it, or somebody has edited it. */
+  /** Undefined when it can't be parsed: a newer firedrill wrote it, or somebody has edited it. */
   readonly note: Note | undefined;
 }
 
-/** Undefined when the tags hold no mark of ours at all. */
+/** Undefined if there are no ownership tags at all. */
 export function ownershipOf(tags: Tags): Mark | undefined {
   const marks = ownershipTagsAmong(tags);
   if (Object.keys(marks).length === 0) return undefined;
@@ -110,9 +110,9 @@ function noteIn(marks: Tags): Note | undefined {
 }
 
 /**
- * What a kind wrote down on things of one type, for {@link Fault.fromMarks}.
+ * What a kind recorded on resources of one type, for {@link Fault.fromMarks}.
  *
- * @throws when one is of another type, or says something else than the schema
+ * @throws if one has a different type, or doesn't match the schema
  */
 export function readLeft<T>(things: readonly TaggedResource[], type: string, schema: z.ZodType<T>): (Omit<TaggedResource, 'left'> & { readonly left: T })[] {
   return things.map((thing) => {
@@ -131,17 +131,17 @@ export function ownershipFilter(fault: string, { run }: Pick<FaultContext, 'run'
   return { [`tag:${ownershipTagKeys.run}`]: [run.id], [`tag:${ownershipTagKeys.fault}`]: [fault] };
 }
 
-/** Those of the tags that are ownership tags, with the values they have. */
+/** The ownership tags among these tags, with their values. */
 export function ownershipTagsAmong(tags: Tags | undefined): Tags {
   return Object.fromEntries(Object.entries(tags ?? {}).filter(([key]) => isOwnershipTag(key)));
 }
 
-/** Other tags may begin with our name: an opt-in that people set. */
+/** Other tags may start with our name, such as an opt-in tag set by users. */
 function isOwnershipTag(key: string): boolean {
   return Object.values<string>(ownershipTagKeys).includes(key) || /^firedrill:undo\.\d+$/.test(key);
 }
 
-/** An objection, when somebody's run has marked it already; undefined when not. */
+/** An objection if another run has already tagged it; otherwise undefined. */
 export function alreadyTagged(name: string, tags: Tags | undefined): string | undefined {
   const run = tags?.[ownershipTagKeys.run];
   return run === undefined
@@ -150,8 +150,8 @@ export function alreadyTagged(name: string, tags: Tags | undefined): string | un
 }
 
 /**
- * Looks at what a fault is to change on AWS, which goes on telling of a run's tags and things after all was restored: what is
- * objected to is looked at again for a while.
+ * Looks at the AWS resources that a fault will change. AWS keeps reporting a run's tags and resources after everything was restored, so objections
+ * are rechecked for a while.
  */
 export async function waitOutStaleTags<T extends { readonly marked: readonly string[] }>({ again }: Pick<PlanContext, 'again'>, look: () => Promise<T>): Promise<T> {
   for (;;) {
@@ -160,24 +160,24 @@ export async function waitOutStaleTags<T extends { readonly marked: readonly str
   }
 }
 
-/** What was made or changed a moment ago may not be told of yet: AWS is consistent after a while only. */
+/** AWS is only eventually consistent: something just created or changed may not be reported yet. */
 const settlesMs = 3_000;
-/** The same of calls on what was just made, which fail as long. */
+/** The same for calls on a resource that was just created, which fail until it is visible. */
 const visibleWithinMs = 15_000;
 const lookAgainMs = 300;
 
-/** The pause before the next look, longer the longer it has taken: what is late by seconds is seen at once, and minutes cost few calls. */
+/** The pause before the next poll grows with the time waited: a delay of seconds is noticed at once, and one of minutes costs few calls. */
 export function pauseMs(sinceMs: number, clock: Clock): number {
   return Math.min(5_000, Math.max(lookAgainMs, (clock.now() - sinceMs) / 20));
 }
 
-/** So many looks in a row may fail: who begins anew after each finds nothing where every third answer is lost. */
+/** How many polls in a row may fail: starting over after each failure would never finish if every third response is lost. */
 const mostFailures = 3;
 
 /**
- * Looks until there is something, or long enough to believe that there is nothing.
+ * Polls until something is found, or long enough to conclude that there is nothing.
  *
- * @throws what the looks throw, when several in a row do
+ * @throws the poll's error, after several failures in a row
  */
 export async function lookUntilFound<T>(clock: Clock, signal: AbortSignal, look: () => Promise<T[]>, forMs = settlesMs): Promise<T[]> {
   const sinceMs = clock.now();
@@ -194,7 +194,7 @@ export async function lookUntilFound<T>(clock: Clock, signal: AbortSignal, look:
   }
 }
 
-/** Tries again while the service says that what was just made is not there. */
+/** Retries while the service says that a newly created resource doesn't exist. */
 export async function onceVisible<T>(clock: Clock, signal: AbortSignal, call: () => Promise<T>): Promise<T> {
   const untilMs = clock.now() + visibleWithinMs;
   for (;;) {
@@ -208,9 +208,9 @@ export async function onceVisible<T>(clock: Clock, signal: AbortSignal, call: ()
 }
 
 /**
- * Looks until it is so.
+ * Polls until the condition is true.
  *
- * @throws the signal's reason when it never is, and that of a run that is to end; an Error with `otherwise` after `forMs`
+ * @throws the reason of the signal or of a stopping run; an Error with `otherwise` after `forMs`
  */
 export async function waitUntil(
   { clock, signal, stopping, awaits }: Pick<FaultContext, 'clock' | 'signal' | 'stopping' | 'awaits'>,

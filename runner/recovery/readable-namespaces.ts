@@ -1,24 +1,24 @@
 import { fewAtOnce } from '../core/index.ts';
 import { KubernetesFailure, type KubernetesClient, type KubernetesObject, type Resource, type World } from '../platform/index.ts';
 
-/** What was kept of the objects of a kind. */
+/** The objects of a kind that were kept. */
 export interface Found<T> {
   readonly found: readonly T[];
-  /** The namespaces that were looked through; left out where the whole cluster was. */
+  /** The namespaces that were searched; omitted if the whole cluster was. */
   readonly only?: readonly string[];
 }
 
-/** Lists under way at a time. */
+/** Concurrent list requests. */
 const atOnce = 8;
 
-/** Where each kind could be listed, so that who looks again doesn't try them all again. */
+/** Where each kind could be listed, so that later searches don't try every namespace again. */
 const readable = new WeakMap<KubernetesClient, Map<string, readonly string[]>>();
 
 /**
- * Looks through all objects of a kind, wherever they are. Credentials that may not list the whole cluster are given each of its namespaces
- * in which they may: they can't have changed anything in the others.
+ * Searches all objects of a kind, in all namespaces. If the credentials can't list cluster-wide, it searches each namespace that they can list: they
+ * can't have changed anything in the others.
  *
- * @throws KubernetesFailure: 403 when they may list this kind nowhere
+ * @throws KubernetesFailure: 403 when they can't list this kind anywhere
  */
 export async function listReadable<T extends KubernetesObject, Kept>({ environment, kubernetes }: Pick<World, 'environment' | 'kubernetes'>, resource: Resource, keep: (object: T) => Kept | undefined): Promise<Found<Kept>> {
   const client = await kubernetes();

@@ -9,7 +9,7 @@ import { needsOf, type Kinds } from '../kinds/index.ts';
 import { askAws, awsRefusals, isPassing, KubernetesFailure, type World } from '../platform/index.ts';
 import { arrivesWithinMs, undoFault, type Undone } from './undo.ts';
 
-/** A fault whose undo record was written, and whose undo was never seen to have worked. */
+/** A fault whose undo record was written, but whose undo was never verified. */
 export interface OpenFault {
   readonly id: string;
   readonly kind: string;
@@ -17,15 +17,15 @@ export interface OpenFault {
   readonly record: UndoRecord;
   /** Since when it may be broken: UTC. */
   readonly since: string;
-  /** When it should have been undone at the latest, in milliseconds on the run's clock, which nobody can set. */
+  /** The deadline for undoing it, in milliseconds on the run's monotonic clock. */
   readonly endsAtMs: number;
-  /** The run died before its injection had come to an end. */
+  /** The run died before the injection finished. */
   readonly isCutShort: boolean;
   /** How the last attempt to undo it failed; undefined when there was none. */
   readonly tried?: { readonly at: string; readonly said: string };
 }
 
-/** What a probe has left on the platform, which breaks nothing: keys of its own. */
+/** Something harmless that a probe left on the platform: its own keys. */
 export interface Leftover {
   /** The probe's name. */
   readonly id: string;
@@ -40,18 +40,18 @@ export interface LeftRun {
   readonly started: EntryBodies['run.started'];
   /** In the order of their injection. */
   readonly open: readonly OpenFault[];
-  /** No run is refused for these; they are deleted once it is recovered. */
+  /** These don't block other runs; they are deleted when the run is recovered. */
   readonly leftovers: readonly Leftover[];
-  /** What it had hit and others had not brought back when it ended: no undo does that. */
+  /** Targets that others had not brought back by the end of the run; no undo does that. */
   readonly missing: readonly string[];
   readonly last: Pick<Entry, 'seq' | 't' | 'at'>;
-  /** What became of the messages that something is not undone. */
+  /** The outcome of the notifications that something is still broken. */
   readonly told: readonly Notification[];
 }
 
 type Notification = Extract<Entry, { type: 'notification' }>;
 
-/** A run that died in the first line of its journal, which is there before anything is broken. */
+/** A run that died while writing the first line of its journal, which is before anything is broken. */
 export class NotBegun extends ExpectedError {
   override readonly name = 'NotBegun';
   readonly run: string;
@@ -81,7 +81,7 @@ export async function readLeftRun(folder: string): Promise<LeftRun> {
 }
 
 /**
- * The same, of a journal that has been read.
+ * The same, for a journal that has already been read.
  *
  * @param text all of it
  * @throws NotBegun; ExpectedError when it doesn't say which run it is
@@ -92,7 +92,7 @@ export function leftRunIn(text: string, folder: string): LeftRun {
   const entries = parseJournal(text, path);
   const started = entries.find((entry) => entry.type === 'run.started');
   const last = entries.at(-1);
-  if (!started || !last) throw new ExpectedError(`${path} does not say which run this is: there is nothing to recover from it`);
+  if (!started || !last) throw new ExpectedError(`${path} does not identify a run, so nothing can be recovered from it`);
   return { folder, started, open: openFaults(entries, started), leftovers: leftoversOf(entries), missing: entries.findLast((entry) => entry.type === 'returned')?.missing ?? [], last: { seq: last.seq, t: last.t, at: last.at }, told: entries.filter((entry): entry is Notification => entry.type === 'notification' && entry.about === 'broken') };
 }
 
@@ -130,7 +130,7 @@ function leftoversOf(entries: readonly Entry[]): Leftover[] {
  * The runs in a folder of runs that have left something open, newest first. Folders without a journal that can be read are
  * left out.
  *
- * @param out the folder of runs; one that isn't there holds none
+ * @param out the folder of runs; a missing one counts as empty
  * @param environment only runs on this platform; all when left out
  */
 export async function leftRuns(out: string, environment?: Environment): Promise<LeftRun[]> {
@@ -177,9 +177,9 @@ export interface RecoverInput {
   readonly clock: Clock;
   /** Who does it, for the journal: `firedrill recover`. */
   readonly by: string;
-  /** Opens its journal to go on with it; left out: the file in its folder. */
+  /** Opens its journal for appending; by default the file in its folder. */
   readonly openSink?: JournalOptions['openSink'];
-  /** Told of each fault and response as it is undone, then of each probe whose leftovers are removed. */
+  /** Called as each fault and response is undone, then for each probe whose leftovers are removed. */
   onUndone(what: { readonly of: 'fault' | 'response' | 'probe'; readonly id: string; readonly kind: string }, undone: Undone): void;
   /** A line for people. */
   note(text: string): void;
@@ -199,8 +199,8 @@ export async function recover(input: RecoverInput): Promise<string[]> {
   await goingOn(input, { faults: open }, async (journal, undo) => {
     journal.append('phase', { phase: 'undo' });
     const cutShort = open.filter(({ isCutShort }) => isCutShort).map(({ id }) => id);
-    if (cutShort.length > 0) note(`the run died while it injected ${cutShort.join(', ')}: that is undone in ${time(arrivesWithinMs)}, as its last call may still be on its way`);
-    // Last first, but for what has to be waited for. Responses after all faults: they keep customers away from what is broken.
+    if (cutShort.length > 0) note(`the run died while injecting ${cutShort.join(', ')}: the undo starts in ${time(arrivesWithinMs)}, since its last call may still be in flight`);
+    // In reverse order, except for those that must be waited for. Responses come after all faults: they keep customers away from what is broken.
     const responds = ({ kind }: OpenFault): boolean => kinds.faults[kind]?.responds === true;
     const turnOf = (fault: OpenFault): number => 2 * Number(responds(fault)) + Number(fault.isCutShort);
     for (const fault of open.toReversed().sort((a, b) => turnOf(a) - turnOf(b))) {
@@ -215,14 +215,14 @@ export async function recover(input: RecoverInput): Promise<string[]> {
   return left;
 }
 
-/** Waits until the last calls of a dead run's probes must have arrived. They wrote until it died, right after its last entry in the journal. */
+/** Waits until the last calls from a dead run's probes must have arrived. They kept writing until it died, just after its last journal entry. */
 export async function probesAreSilent({ leftovers, last }: LeftRun, clock: Clock): Promise<void> {
   if (leftovers.length > 0) await clock.sleep(arrivesWithinMs - Math.max(0, clock.wall() - Date.parse(last.at)));
 }
 
 /**
- * Deletes what the probes of a dead run have left, once {@link probesAreSilent}. That breaks nothing and is nobody else's, so it needs no
- * lock: other runs may go on.
+ * Deletes what the probes of a dead run left, once {@link probesAreSilent}. That is harmless and touches nobody else's data, so it needs no lock:
+ * other runs can continue.
  *
  * @returns what could not be deleted
  * @throws as {@link recover}
@@ -244,7 +244,7 @@ export async function deleteLeftovers(input: RecoverInput): Promise<string[]> {
 
 type Undo = (of: 'fault' | 'probe', what: Leftover, cutShortMs?: number) => Promise<Undone>;
 
-/** Goes on with the journal of a dead run, on its own platform; does nothing where nothing is left. */
+/** Continues the journal of a dead run, on that run's platform; does nothing if nothing is left. */
 async function goingOn({ run, world, kinds, clock, openSink }: RecoverInput, left: Parameters<typeof needsOf>[0], work: (journal: Journal, undo: Undo) => Promise<void>): Promise<void> {
   const { started, folder, last } = run;
   if ((left.faults ?? Object.values(left.probes ?? {})).length === 0) return;
@@ -284,13 +284,13 @@ export async function requireAccount(world: World): Promise<void> {
   if (refusals.length > 0) throw new Refused(refusals);
 }
 
-/** How long the Kubernetes API may be down before its faults' undos are left to find that out. */
+/** How long to wait for the Kubernetes API before running the undos anyway. */
 const clusterAnswersWithinMs = 20_000;
 const askAgainAfterMs = 500;
 /** An API server that is starting forbids everything until it has read its roles. */
 const readsRolesWithinMs = 5_000;
 
-/** An API that gives no answer is asked again for a while; the undos after it then say what a human must do. */
+/** Retries for a while if the API doesn't answer; the undos that follow then say what to do by hand. */
 async function requireCluster(world: World, clock: Clock): Promise<void> {
   const untilMs = clock.now() + clusterAnswersWithinMs;
   let forbiddenMs: number | undefined;
@@ -320,5 +320,5 @@ export class WrongCluster extends ExpectedError {
 /** How to undo what a run has left, in one line. */
 export function howToRecover({ folder, open, started }: LeftRun): string {
   const faults = open.map(({ id }) => id).join(', ');
-  return `run ${started.run} has left fault${open.length === 1 ? '' : 's'} ${faults} not undone; undo it with: firedrill recover ${quoted(basename(folder))} --out ${quoted(dirname(folder))}`;
+  return `run ${started.run} did not undo fault${open.length === 1 ? '' : 's'} ${faults}; recover with: firedrill recover ${quoted(basename(folder))} --out ${quoted(dirname(folder))}`;
 }

@@ -5,58 +5,57 @@ import { codeOf } from '../platform/index.ts';
 import { isTaggedBy, lookUntilFound, ownershipOf, ownershipTagsAmong, pauseMs, waitUntil } from './ownership-tags.ts';
 
 /**
- * For so long AWS may tell of the past: its guide on EC2's eventual consistency asks again for up to five minutes. A tag, a
- * state or a thing that isn't told of yet proves nothing until then.
+ * How long AWS may return stale data: its guide to EC2's eventual consistency retries for up to five minutes. Until then, a missing tag, state or
+ * resource proves nothing.
  */
 export const lateMs = 5 * 60_000;
 
-/** How long the undo of a fault on AWS is tried: longer than AWS may tell of the past. */
+/** How long the undo of an AWS fault is retried: longer than AWS may return stale data. */
 export const undoWithinMs = lateMs + 60_000;
 
 type Tags = Readonly<Record<string, string>>;
 
-/** How a thing that an injection may have changed is told to be now. */
+/** The reported state of a resource that an injection may have changed. */
 export type Standing =
   /** As the injection left it. */
   | 'ours'
   | 'as before'
-  /** Between two states, or not told of: the next look tells. */
+  /** In transition, or not reported: the next poll will tell. */
   | 'between'
-  /** Somebody else's doing, or gone: it stays as it is, and this says so. `expected`: as the plan has foretold. */
+  /** Changed by somebody else, or gone: it is left alone, with this message. `expected`: the plan predicted it. */
   | { readonly left: string; readonly expected?: boolean };
 
 export interface Restoring<T> {
   readonly things: readonly T[];
-  /** How each stands now, in the order of `things`. */
+  /** The current state of each, in the order of `things`. */
   look(): Promise<readonly Standing[]>;
   /**
-   * Puts one back, by a call that does no harm where it is so already.
+   * Restores one, with an idempotent call.
    *
-   * @param looks `as before` where that is what it is told to be, though it was changed
+   * @param looks `as before` if it is reported as unchanged although it was changed
    * @returns what was done; undefined when it could not be done just now
    */
   restore(thing: T, looks: 'ours' | 'as before'): Promise<string | undefined>;
-  /** What a human reads when it was not restored. */
+  /** The message if it was not restored. */
   readonly otherwise: string;
-  /** For so long each has to be told to be as before, where the call only begins to put it back. */
+  /** How long each must be reported as restored, if the call only starts the restoration. */
   readonly steadyMs?: number;
 }
 
-/** What was changed shows by then, as a rule; what still looks as before may be told of from before the change. */
+/** Changes usually show up within this time; until then, a resource that looks unchanged may be a stale read. */
 const showsWithinMs = 5_000;
 
 /**
- * Restores what an injection has changed, each thing by its recorded original. That it looks as before is not believed
- * where it was changed: then it is restored all the same.
+ * Restores each resource that an injection changed to its recorded original. A changed resource that looks unchanged is restored anyway.
  *
- * @returns what was done with each, where there is something to say
+ * @returns what was done with each, if there is anything to report
  * @throws Error with `otherwise`
  */
 export async function restoreAll<T>(context: FaultContext, { things, look, restore, otherwise, steadyMs = 0 }: Restoring<T>): Promise<string[]> {
   const { clock } = context;
   const said = new Map<T, string>();
   const changed = new Map<T, string>();
-  /** When the call was answered that put it back. */
+  /** When the call that restored it returned. */
   const restored = new Map<T, number>();
   const startMs = clock.now();
   let settledMs: number | undefined;
@@ -73,7 +72,7 @@ export async function restoreAll<T>(context: FaultContext, { things, look, resto
       }
       if (standing === 'as before' && restored.has(thing)) continue;
       settled = false;
-      // What is told may be from before it was changed, or from before it was restored.
+      // The response may predate the change, or the restoration.
       const toldSinceMs = standing === 'ours' ? (restored.get(thing) ?? -Infinity) : startMs;
       if (standing === 'between' || clock.now() - toldSinceMs < showsWithinMs) continue;
       const done = await restore(thing, standing);
@@ -89,24 +88,23 @@ export async function restoreAll<T>(context: FaultContext, { things, look, resto
 }
 
 /**
- * By the id of each thing that an injection changes: the tags that it marks it with. None before it begins; left out by
- * journals that don't tell.
+ * The tags that an injection puts on each resource it changes, by resource id. Empty before it starts; missing from journals that don't record them.
  */
 export const tagsRecord = z.record(z.string(), z.record(z.string(), z.string())).optional();
 type Marks = z.output<typeof tagsRecord>;
 
-/** The ids of the things that an injection marks, by its undo record; none where it doesn't tell. */
+/** The ids of the resources that an injection tags, from its undo record; none if it doesn't list them. */
 export function markedIn(record: UndoRecord): string[] {
   return Object.keys(z.object({ marks: tagsRecord }).safeParse(record).data?.marks ?? {});
 }
 
-/** What is said of an injection that had not come to mark anything: nothing was changed either. */
-export const notBegun = 'nothing to undo: it had not begun to change anything';
+/** The message for an injection that never got as far as tagging anything, and so changed nothing. */
+export const notBegun = 'nothing to undo: nothing had been changed yet';
 
 /**
- * Removes the ownership tags: those that the journal tells of, whether they are seen yet or not; else those that are seen.
+ * Removes the ownership tags: those recorded in the journal, visible yet or not; otherwise the visible ones.
  *
- * @param things that are still there
+ * @param things that still exist
  */
 export async function removeOwnershipTags(
   marks: Marks,
@@ -118,9 +116,9 @@ export async function removeOwnershipTags(
 }
 
 /**
- * Why a thing is left alone that another run has marked since; undefined where it isn't.
+ * The reason to leave a resource alone if another run has tagged it since; otherwise undefined.
  *
- * @param own the ownership tags that the injection gave it, where the journal tells: older ones are told of from the past
+ * @param own the ownership tags that the injection set, if the journal has them: any older tags are stale reads
  */
 export function taggedByAnother(name: string, tags: Tags | undefined, own: Tags | undefined, fault: string, context: FaultContext): string | undefined {
   const mark = ownershipOf(tags ?? {});
@@ -130,14 +128,14 @@ export function taggedByAnother(name: string, tags: Tags | undefined, own: Tags 
   return `${name} carries the tags of run ${mark.run}: left as it is`;
 }
 
-/** What an injection makes, and puts nothing of anybody's under before its id is in the journal. */
+/** How long to look for a resource that an injection creates. Nothing is attached to it until its id is in the journal. */
 const showsUpWithinMs = 15_000;
 
 /**
- * The ids of what an injection has made.
+ * The ids of what an injection created.
  *
- * @param known by the journal, none where it had made nothing yet; undefined when the journal doesn't tell
- * @param look finds it by its name and its tags, which may be seen late
+ * @param known from the journal: empty if nothing had been created yet, undefined if the journal doesn't say
+ * @param look finds it by its name and its tags, which may show up late
  */
 export async function ownIds(known: readonly string[] | undefined, look: () => Promise<readonly { readonly id: string }[]>, { clock, signal }: FaultContext): Promise<string[]> {
   if (known && known.length > 0) return [...known];
@@ -148,15 +146,15 @@ export async function ownIds(known: readonly string[] | undefined, look: () => P
 export interface Removal {
   readonly ids: readonly string[];
   /**
-   * Restores what is under them, as far as that can be seen.
+   * Restores whatever is attached to them, as far as that is visible.
    *
-   * @param inUse AWS has just said that something is, whatever it tells otherwise
+   * @param inUse AWS has just said that something is attached, whatever its descriptions say
    */
   restore(inUse: boolean): Promise<void>;
   remove(id: string): Promise<void>;
-  /** What a human reads when something stays under them. */
+  /** The message if something stays attached to them. */
   readonly otherwise: string;
-  /** The same where somebody else's things are seen under them, which would keep them for good. */
+  /** The same if other people's resources are attached, which would block the deletion for good. */
   strangers?(): Promise<string | undefined>;
 }
 
@@ -165,8 +163,8 @@ const strangersLeaveWithinMs = 60_000;
 const goneForMs = 3_000;
 
 /**
- * Restores the originals and deletes what the injection has made, until that goes. AWS refuses to delete what anything is still under: so
- * that it is gone proves what no description can, as those may be old.
+ * Restores the originals and deletes what the injection created, retrying until that works. AWS refuses to delete a resource that is in use, so a
+ * successful deletion proves what a possibly stale description can't.
  */
 export async function removeOnceFree({ ids, restore, remove, otherwise, strangers }: Removal, { clock, signal, awaits }: FaultContext): Promise<void> {
   const left = new Set(ids);

@@ -7,14 +7,14 @@ import { lateMs } from './restore.ts';
 import { findTaggedResources, nameOf, untagByHand, type Look, type SeenThing } from './tagged-resources.ts';
 import { undoFault, type Undone } from './undo.ts';
 
-/** What one fault of one run has left on the platform, as its ownership tags tell. */
+/** What one fault of one run has left on the platform, according to its ownership tags. */
 export interface FoundFault {
   readonly run: string;
   readonly drill: string;
   /** The fault's id in that drill. */
   readonly fault: string;
   readonly kind: string;
-  /** UTC, when the last of its things was marked. */
+  /** UTC, when the last of its resources was marked. */
   readonly since: string;
   readonly things: readonly SeenThing[];
 }
@@ -28,10 +28,10 @@ export interface ForHuman {
 }
 
 export interface Swept {
-  /** Those that were seen to be restored. */
+  /** The faults verified as undone. */
   readonly undone: readonly FoundFault[];
   readonly forHuman: readonly ForHuman[];
-  /** What belongs to other environments, by their own tags: it was left alone. */
+  /** Resources whose tags name another environment; they were left alone. */
   readonly elsewhere: readonly { readonly environment: string; readonly run: string; readonly things: readonly string[] }[];
 }
 
@@ -39,26 +39,26 @@ export interface SweepInput {
   readonly world: World;
   readonly kinds: Kinds;
   readonly clock: Clock;
-  /** Dead runs that have broken something, and when they were last known to be alive (UTC): what they left has to show up. */
+  /** Dead runs that broke something, and when they were last known to be alive (UTC): the sweep waits for their tags to show up. */
   readonly died?: readonly { readonly run: string; readonly renewed: string }[];
-  /** Told of each fault as it is undone, or could not be. */
+  /** Called for each fault once it is undone, or its undo has failed. */
   onUndone(found: FoundFault, undone: Undone): void;
   note(text: string): void;
 }
 
-/** AWS is consistent after a while only: so long nothing more must be seen before that is believed. */
+/** AWS is only eventually consistent: nothing new must show up for this long before the sweep is done. */
 const quietForMs = 3_000;
 const lookAgainMs = 1_000;
-/** How long a part of the platform that doesn't answer is asked again. What was just undone may have kept it away. */
+/** How long to retry a part of the platform that doesn't answer. A fault that was just undone may have made it unreachable. */
 const answersWithinMs = 30_000;
-/** What was restored may carry its ownership tags for so long, as AWS tells it; then it is restored again. */
+/** How long AWS may still report ownership tags on a restored resource; after that it is restored again. */
 const tagsGoWithinMs = 15_000;
-/** How often the same thing is restored whose ownership tags don't go away. */
+/** How many times to restore a resource whose ownership tags don't go away. */
 const mostTries = 3;
 
 /**
  * Finds everything in this environment that carries our ownership tags, whatever the run, and restores it, last injected first,
- * until a look finds nothing more. The caller holds the environment's lock, so no run of it is alive. A second time there
+ * until a search finds nothing more. The caller holds the environment's lock, so no run of it is alive. A second time there
  * is nothing left to do.
  *
  * @throws ExpectedError when this is another account or cluster (exit 3); nothing was touched then
@@ -74,12 +74,12 @@ export async function sweep({ world, kinds, clock, died = [], onUndone, note }: 
   const missing = new Map(world.environment.aws ? died.map(({ run, renewed }) => [run, Date.parse(renewed) + lateMs]) : []);
   let hasToldWhom = false;
   let quietSinceMs: number | undefined;
-  /** Restored here, or made so long ago that it would be told of. */
+  /** Restored by this sweep, or created so long ago that AWS would report it by now. */
   const isDeleted = ({ onlyTags, id, mark: { note } }: SeenThing): boolean =>
     onlyTags === true && ([...undone.values()].some(({ things }) => things.some((thing) => thing.id === id)) || clock.wall() - Date.parse(note?.since ?? '') >= lateMs);
   for (;;) {
     const look = await findTaggedResources(world, () => checkCluster(world));
-    if (look.only && !hasToldWhere) note(`Kubernetes was searched in namespace${look.only.length === 1 ? '' : 's'} ${listed(look.only, 10)} only: these credentials may not list any other namespace; if others have broken something elsewhere, sweep with theirs`);
+    if (look.only && !hasToldWhere) note(`Kubernetes was searched in namespace${look.only.length === 1 ? '' : 's'} ${listed(look.only, 10)} only: these credentials may not list any other namespace; if someone else broke something elsewhere, sweep with their credentials`);
     hasToldWhere ||= look.only !== undefined;
     const sorted = sortOut({ ...look, seen: look.seen.filter((thing) => !isDeleted(thing)) }, world, kinds);
     for (const { found } of sorted.found) missing.delete(found.run);
@@ -92,7 +92,7 @@ export async function sweep({ world, kinds, clock, died = [], onUndone, note }: 
       onUndone(found, result);
       againMs.set(key, clock.now() + tagsGoWithinMs);
       if (result.verified) undone.set(key, found);
-      else notUndone.set(key, { what: titleOf(found), why: 'it could not be undone', todo: 'do what its line says' });
+      else notUndone.set(key, { what: titleOf(found), why: 'it could not be undone', todo: 'follow the instructions on its line' });
     }
     const nowMs = clock.now();
     if (left.length > 0) quietSinceMs = undefined;
@@ -104,7 +104,7 @@ export async function sweep({ world, kinds, clock, died = [], onUndone, note }: 
     hasToldWhom ||= awaited.length > 0;
     if (isQuiet && awaited.length === 0) {
       const stuck = sorted.found.filter(({ key }) => !notUndone.has(key)).map(({ found }) => stillTagged(found, world));
-      const unseen = look.unseen.map(({ what, why }) => ({ what, why: `could not be searched: ${why}`, todo: 'make it answer, or grant it (firedrill permissions), and sweep again' }));
+      const unseen = look.unseen.map(({ what, why }) => ({ what, why: `could not be searched: ${why}`, todo: 'make it reachable or grant access (firedrill permissions), then sweep again' }));
       const forHuman = [...notUndone.values(), ...stuck, ...sorted.strange, ...unseen];
       const marked = new Set(sorted.found.map(({ key }) => key));
       return { undone: [...undone].flatMap(([key, found]) => (marked.has(key) ? [] : [found])), forHuman, elsewhere: sorted.elsewhere };
@@ -113,10 +113,10 @@ export async function sweep({ world, kinds, clock, died = [], onUndone, note }: 
   }
 }
 
-/** Tags of what was broken just now may not be told of yet. */
+/** Tags on something that was just broken may not be visible yet. */
 function stillToCome(awaited: readonly (readonly [run: string, untilMs: number])[]): string {
   const until = new Date(Math.max(...awaited.map(([, untilMs]) => untilMs))).toISOString().slice(11, 19);
-  return `nothing is seen yet of what run ${awaited.map(([run]) => run).join(', ')} has broken: AWS may report tags up to ${lateMs / 60_000} minutes late, so this looks on until ${until} UTC`;
+  return `nothing found yet of what run ${awaited.map(([run]) => run).join(', ')} broke: AWS may report tags up to ${lateMs / 60_000} minutes late, so the search continues until ${until} UTC`;
 }
 
 interface Undoable {
@@ -174,22 +174,22 @@ function recordOf(things: readonly SeenThing[], fault: Fault): UndoRecord {
   return fault.fromTags!(id, things.map(({ mark, ...thing }) => ({ ...thing, left: mark.note!.left })));
 }
 
-/** Each thing is tried alone: one that was edited must not keep the others broken. */
+/** Each resource is tried on its own: one that was edited must not keep the others broken. */
 function whyNotUnderstood(thing: SeenThing, fault: Fault | undefined): string | undefined {
   const { note } = thing.mark;
-  if (!note) return "its ownership tags can't be read: another version of firedrill made them, or somebody has edited them";
-  if (!fault?.undo || !fault.fromTags) return `this firedrill can't undo a fault of kind ${note.kind}: another version made it`;
+  if (!note) return "its ownership tags can't be read: another version of firedrill wrote them, or somebody has edited them";
+  if (!fault?.undo || !fault.fromTags) return `this firedrill can't undo a fault of kind ${note.kind}: another version injected it`;
   try {
     recordOf([thing], fault);
     return undefined;
   } catch (error) {
-    return `its ownership tags don't say what kind ${note.kind} of this firedrill needs: another version made them, or somebody has edited them (${messageOf(error).replaceAll(/\s+/g, ' ').slice(0, 200)})`;
+    return `its ownership tags lack what this firedrill needs to undo kind ${note.kind}: another version wrote them, or somebody has edited them (${messageOf(error).replaceAll(/\s+/g, ' ').slice(0, 200)})`;
   }
 }
 
 function notUnderstood(thing: SeenThing, why: string, { environment }: World): ForHuman {
   const { run, fault } = thing.mark;
-  const journal = run === '' ? '' : ` by its journal (firedrill recover ${quoted(run)}), with the version that ran it,`;
+  const journal = run === '' ? '' : ` from its journal (firedrill recover ${quoted(run)}), with the version that ran it,`;
   return {
     what: `${nameOf(thing)} (run ${run || 'unknown'}, fault ${fault || 'unknown'})`,
     why,
@@ -200,12 +200,12 @@ function notUnderstood(thing: SeenThing, why: string, { environment }: World): F
 function stillTagged(found: FoundFault, { environment }: World): ForHuman {
   return {
     what: titleOf(found),
-    why: `it was undone, and ${found.things.map(nameOf).join(', ')} still carries the ownership tags`,
-    todo: `look whether it is in order; then remove the ownership tags: ${found.things.map((thing) => untagByHand(thing, environment)).join('; ')}`,
+    why: `it was undone, but ${found.things.map(nameOf).join(', ')} still carries the ownership tags`,
+    todo: `check that it is healthy, then remove the ownership tags: ${found.things.map((thing) => untagByHand(thing, environment)).join('; ')}`,
   };
 }
 
-/** What people call what was found. */
+/** The display name of a fault that was found. */
 export function titleOf({ run, fault, kind }: FoundFault): string {
   return `fault ${fault} (${kind}) of run ${run}`;
 }

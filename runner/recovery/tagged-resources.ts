@@ -16,7 +16,7 @@ export interface SeenThing extends Omit<TaggedResource, 'left'> {
   readonly mark: Mark;
   /** The keys of its ownership tags, as tags. */
   readonly keys: readonly string[];
-  /** Nothing but its tags is told of: it was deleted, or made a moment ago. */
+  /** Only its tags are reported: it was deleted, or has just been created. */
   readonly onlyTags?: true;
 }
 
@@ -31,14 +31,14 @@ export interface Unseen {
 export interface Look {
   readonly seen: readonly SeenThing[];
   readonly unseen: readonly Unseen[];
-  /** The namespaces of Kubernetes in which these credentials may look; left out where they may everywhere. */
+  /** The Kubernetes namespaces that these credentials may search; omitted if they may search all. */
   readonly only?: readonly string[];
 }
 
 /** What may carry ownership tags in Kubernetes: everything that faults change, and what they could change one day. */
 const kinds = ['nodes', 'pods', 'deployments', 'statefulsets', 'daemonsets', 'networkpolicies'] as const;
 
-/** What looking everywhere needs. All of it only reads. */
+/** The permissions needed to search everywhere. All are read-only. */
 export const discoveryPermissions: Required<Pick<Permissions, 'iam' | 'rbac'>> = {
   iam: ['autoscaling:DescribeAutoScalingGroups', 'ec2:DescribeInstances', 'ec2:DescribeTags'],
   rbac: kinds.map((kind) => ({ apiGroups: [groupOf(resources[kind])], resources: [kind], verbs: ['list'], namespaced: kind !== 'nodes' })),
@@ -47,21 +47,20 @@ export const discoveryPermissions: Required<Pick<Permissions, 'iam' | 'rbac'>> =
 const autoScalingGroup = 'auto-scaling-group';
 
 /**
- * Looks through the whole platform for what carries our ownership tags, whatever the run. What can't be searched is told, and
- * the rest is looked through all the same.
+ * Searches the whole platform for ownership tags, from any run. Parts that can't be searched are reported, and the rest is searched anyway.
  *
- * @param sameCluster throws when this is another cluster than the environment file names: asked before anything is listed
- * @throws ExpectedError of `sameCluster` that means refusal
+ * @param sameCluster throws if this isn't the cluster named in the environment file; called before anything is listed
+ * @throws the ExpectedError of `sameCluster`, if it is a refusal
  */
 export async function findTaggedResources(world: World, sameCluster: () => Promise<void>): Promise<Look> {
   const { aws, commands, etcd, kubernetes, reach } = world.environment;
-  // First: loading the clients of the others keeps this process busy for longer than etcd may take to answer.
-  const inEtcd = etcd ? [await part('alarms of etcd', () => seenInEtcd(world))] : [];
+  // etcd goes first: loading the other clients keeps this process busy for longer than etcd's timeout.
+  const inEtcd = etcd ? [await part('etcd alarms', () => seenInEtcd(world))] : [];
   const looks = await Promise.all([
     ...(aws ? [part('EC2', () => seenInEc2(world)), part('Auto Scaling Groups', () => seenInAutoScaling(world)), part('web ACLs', () => seenInWebAcls(world)), part('zonal shifts', () => seenShifts(world))] : []),
     ...(kubernetes ? [seenInKubernetes(world, sameCluster)] : []),
     ...(reach ? [seenOnMachines(world)] : []),
-    ...(commands ? [part('commands that were begun on this machine', () => begunHere(world))] : []),
+    ...(commands ? [part('commands started on this machine', () => begunHere(world))] : []),
   ]);
   return together([...looks, ...inEtcd]);
 }
@@ -101,7 +100,7 @@ async function seenInEc2(world: World): Promise<SeenThing[]> {
     .map((thing) => (there.get(thing.type)?.has(thing.id) ?? true ? thing : { ...thing, onlyTags: true as const }));
 }
 
-/** Of what faults make, and of volumes, by type: the ids that are there. Tags of what was deleted are told of for a while. */
+/** The ids that still exist, by type, for volumes and resources that faults create. Tags of deleted resources linger for a while. */
 async function thereInEc2(ec2: Ec2Client, seen: readonly SeenThing[]): Promise<Map<string, ReadonlySet<string>>> {
   const marked = { 'tag-key': [ownershipTagKeys.run] };
   const types = new Set(seen.map(({ type }) => type));
@@ -117,7 +116,7 @@ async function thereInEc2(ec2: Ec2Client, seen: readonly SeenThing[]): Promise<M
     try {
       there.set(type, new Set((await look()).map(({ id }) => id)));
     } catch (error) {
-      // Then each is taken for there.
+      // In that case all are assumed to exist.
       if (!isDenied(error)) throw error;
     }
   }
@@ -133,7 +132,7 @@ async function seenInWebAcls(world: World): Promise<SeenThing[]> {
   return (await rulesOfWebAcls(world)).flatMap(({ id, name, tags }) => seenAs({ type: webAclRule, id, name }, tags));
 }
 
-/** One that has lost its ownership tags is ours all the same, by its id: a human has to know of it. */
+/** An alarm that has lost its ownership tags is still recognized by its id, and a human needs to know about it. */
 async function seenInEtcd(world: World): Promise<SeenThing[]> {
   const unmarked = { mark: { run: '', drill: '', fault: '', note: undefined }, keys: [] };
   return (await alarmsLeft(world)).flatMap(({ id, tags }) => {
@@ -149,7 +148,7 @@ async function seenShifts(world: World): Promise<SeenThing[]> {
 
 const machine = 'machine';
 
-/** What machines restore by themselves when its time is over. */
+/** Changes that machines revert by themselves when their time is up. */
 async function seenOnMachines(world: World): Promise<Look> {
   const client = await world.machines();
   const looks = (await reachedMachines(world)).map((one) =>
@@ -160,7 +159,7 @@ async function seenOnMachines(world: World): Promise<Look> {
 
 const command = 'command';
 
-/** What a command has changed, nobody but its undo knows: that it was begun is written down on this machine. */
+/** Only a command's undo knows what it changed; this machine just records that it was started. */
 async function begunHere(world: World): Promise<SeenThing[]> {
   return (await (await world.commands()).marks()).flatMap(({ path, tags }) => seenAs({ type: command, id: path, name: path }, tags));
 }
@@ -178,11 +177,11 @@ async function seenInKubernetes(world: World, sameCluster: () => Promise<void>):
     });
     return { seen: found, ...where };
   };
-  const looks = kinds.map((kind) => part(`${kind} of Kubernetes`, () => look(resources[kind])));
-  return together(await Promise.all([...looks, part('objects of Chaos Mesh', () => lookThroughChaos(look))]));
+  const looks = kinds.map((kind) => part(`Kubernetes ${kind}`, () => look(resources[kind])));
+  return together(await Promise.all([...looks, part('Chaos Mesh objects', () => lookThroughChaos(look))]));
 }
 
-/** Where one of its kinds is not known there is no Chaos Mesh, and who may not list one can't have made any. */
+/** If one of its kinds is unknown, Chaos Mesh isn't installed; credentials that can't list a kind can't have created any. */
 async function lookThroughChaos(look: (resource: Resource) => Promise<Omit<Look, 'unseen'>>): Promise<SeenThing[]> {
   const seen: SeenThing[] = [];
   for (const kind of chaosKinds) {
@@ -196,12 +195,12 @@ async function lookThroughChaos(look: (resource: Resource) => Promise<Omit<Look,
   return seen;
 }
 
-/** What people call it. */
+/** Its display name. */
 export function nameOf({ type, name, namespace }: Pick<SeenThing, 'type' | 'name' | 'namespace'>): string {
   return `${type} ${namespace === undefined ? '' : `${namespace}/`}${name}`;
 }
 
-/** The command by which a human removes the ownership tags, when all is in order. */
+/** The command to remove the ownership tags by hand, once everything is fixed. */
 export function untagByHand({ type, id, name, namespace, keys }: SeenThing, environment: Environment): string {
   if (type === machine) return keys.map((key) => onMachineByHand(environment, { id, name }, restoringCommand(key))).join('; ');
   if (type === command) return `rm ${quoted(id)}`;

@@ -4,11 +4,11 @@ import { actFor, isConflict, type World } from '../platform/index.ts';
 
 /** The pause between two attempts at one undo. */
 const retryAfterMs = 500;
-/** How often in a row somebody else may be quicker: kubelets and controllers write to what an undo changes. */
+/** How many conflicts in a row are tolerated: kubelets and controllers write to the objects that an undo changes. */
 const mostConflicts = 10;
-/** What is told late is believed of a fault that has lasted so long: longer than AWS tells of the past as a rule. */
+/** A source that reports late is trusted once the fault has lasted this long: longer than AWS is usually stale. */
 const toldWithinMs = 30_000;
-/** What an injection had asked for when it was given up, or its process killed, may be done so much later. */
+/** How much later a request may still take effect after its injection was abandoned or its process killed. */
 export const arrivesWithinMs = 10_000;
 
 export interface UndoInput {
@@ -22,9 +22,9 @@ export interface UndoInput {
   readonly run: FaultContext['run'];
   /** How long all attempts may take together, in milliseconds: the drill's `recovery.undoTimeout`. */
   readonly timeoutMs: number | undefined;
-  /** Of an injection that the run itself undoes: when it began, and whether it was seen to take effect; undefined where nobody can see that. */
+  /** If the run undoes the injection itself: when it began, and whether it was seen to take effect (undefined if that can't be observed). */
   readonly injection?: { readonly beganMs: number; readonly isSeen: boolean | undefined };
-  /** Since when nothing more is asked for by its injection, where that was cut short: its last call may still be on its way. */
+  /** When the injection stopped making requests, if it was cut short: its last call may still be in flight. */
   readonly cutShortMs: number | undefined;
   note(text: string): void;
   /** As {@link FaultContext.lives}; left out where nothing counts targets any more. */
@@ -32,23 +32,23 @@ export interface UndoInput {
 }
 
 export interface Undone {
-  /** Whether it was seen to be back. */
+  /** Whether it was verified as restored. */
   readonly verified: boolean;
   /** What was done, or what a human must do. */
   readonly said: string;
-  /** What others have deleted or changed meanwhile, so that it is not as it was; left out where there was nothing of the kind. */
+  /** What others deleted or changed in the meantime, so that it differs from the original; omitted if nothing. */
   readonly notAsBefore?: readonly string[];
-  /** What others had ended before; left out where there was nothing of the kind. */
+  /** What others had already ended; omitted if nothing. */
   readonly hadEnded?: readonly string[];
 }
 
 /**
- * Restores what a fault broke, trying again until its own deadline; where its injection was cut short, once all that it had asked
- * for is done. Waits for no probe and no other undo. Never throws: an undo that fails is an answer.
+ * Restores what a fault broke, retrying until its own deadline. If the injection was cut short, first waits for its requests to take effect. Doesn't
+ * wait for probes or other undos. Never throws: a failed undo is a result.
  */
 export async function undoFault({ id, fault, record, world, clock, run, timeoutMs = undoMs(fault, record), note, lives = () => {}, injection, cutShortMs }: UndoInput): Promise<Undone> {
   if (!fault.undo) return { verified: false, said: `fault ${id} left an undo record, but its kind has no undo` };
-  // An undo that came before that would miss it, and remove the ownership tags by which it could be found.
+  // An earlier undo would miss that call, and remove the ownership tags needed to find its effect.
   if (cutShortMs !== undefined) await clock.sleep(cutShortMs + arrivesWithinMs - clock.now());
   const startMs = clock.now();
   const untilMs = startMs + timeoutMs;
@@ -56,10 +56,10 @@ export async function undoFault({ id, fault, record, world, clock, run, timeoutM
   let awaited: string | undefined;
   let conflicts = 0;
   const ended = new Set<string>();
-  // What looks ended to a later attempt may be the work of the one before.
+  // What a later attempt finds already ended may be the work of the previous attempt.
   let isFirst = true;
   const hadEnded: FaultContext['hadEnded'] = (what, { endsItselfAfterMs = Infinity, isToldLate } = {}) => {
-    // What was never in force nobody has ended.
+    // Nobody can have ended a fault that never took effect.
     if (!isFirst || !injection || injection.isSeen === false) return;
     const lastedMs = startMs - injection.beganMs;
     if (lastedMs < endsItselfAfterMs && (!isToldLate || (injection.isSeen && lastedMs >= toldWithinMs))) ended.add(what);
@@ -77,10 +77,10 @@ export async function undoFault({ id, fault, record, world, clock, run, timeoutM
     } catch (error) {
       isFirst = false;
       conflicts = isConflict(error) ? conflicts + 1 : 0;
-      // It was changed since it was looked at: another look is all that takes.
+      // It changed after it was read: reading it again is enough.
       if (conflicts > 0 && conflicts <= mostConflicts) continue;
       const isOver = error instanceof DeadlineExceeded;
-      // That the time was over says less than what was waited for, or how the attempt before failed.
+      // A timeout says less than what was being waited for, or how the previous attempt failed.
       const said = (isOver ? awaited : undefined) ?? messageOf(error);
       if (isOver && awaited === undefined && failure !== '') continue;
       if (said !== failure) note(`undo of ${id} failed${isOver ? '' : ', trying again'}: ${said}`);

@@ -4,7 +4,7 @@ import { awsCommand } from './aws-command.ts';
 
 export const webAclRule = 'web-acl-rule';
 
-/** A rule as the marks on it tell of it: `id` is that of its web ACL, its name and its own. */
+/** A rule and its tags. `id` joins its web ACL's name and id with the rule's name. */
 export interface SeenRule {
   readonly id: string;
   readonly name: string;
@@ -18,7 +18,7 @@ export function ruleAt(id: string): { readonly acl: WebAcl; readonly rule: strin
   return { acl: { name, id: acl }, rule };
 }
 
-/** All rules of all web ACLs. Who may not list them can't have added any. */
+/** All rules of all web ACLs. Credentials that can't list them can't have added any. */
 export async function rulesOfWebAcls(world: World): Promise<SeenRule[]> {
   try {
     const waf = await world.waf();
@@ -31,11 +31,11 @@ export async function rulesOfWebAcls(world: World): Promise<SeenRule[]> {
   }
 }
 
-/** The command by which a human takes a rule out of its web ACL. AWS wants to be told all that stays. */
+/** The command to remove a rule from its web ACL by hand. AWS requires everything that stays to be sent again. */
 export function removeRuleByHand(environment: Environment, { name, id }: WebAcl, rule: string): string {
   const acl = awsCommand(environment, 'wafv2', 'get-web-acl', '--name', name, '--scope', 'REGIONAL', '--id', id, '--output', 'json');
   const without = readOnlyInWebAcl.map((key) => `.${key}`).join(', ');
   const rest = `jq '{Scope: "REGIONAL", LockToken} + .WebACL | del(${without}) | del(.[] | select(. == "")) | .Rules |= map(select(.Name != "${rule}"))'`;
-  // What other rules look for stays as it is told. Version 1 of the tool would encode it once more: it doesn't know this, and refuses.
+  // Other rules' search strings must be sent back unchanged. Version 1 of the CLI would encode them twice; it doesn't know this flag, so it refuses.
   return awsCommand(environment, 'wafv2', 'update-web-acl', '--cli-binary-format', 'base64', '--cli-input-json', `"$(${acl} | ${rest})"`);
 }

@@ -6,19 +6,19 @@ import { ownershipTagKeys } from './ownership-tags.ts';
 
 export const zonalShift = 'zonal-shift';
 
-/** A shift as its comment tells of it. */
+/** A shift, as described by its comment. */
 export interface SeenShift {
   readonly id: string;
   readonly name: string;
   readonly tags: Readonly<Record<string, string>>;
 }
 
-/** What AWS takes for a comment, in characters. */
+/** AWS's limit for a comment, in characters. */
 const longestComment = 128;
 
 /**
- * The comment by which a shift is known to be of a run: it is all that a shift can carry. Names that are too long for it are cut; what
- * can't be read then ends by itself all the same.
+ * The comment that ties a shift to a run: a shift can carry nothing else. Names that don't fit are truncated; a shift whose comment is then
+ * unreadable still expires by itself.
  */
 export function shiftComment(fault: string, { run, world, kind }: Pick<InjectContext, 'run' | 'world' | 'kind'>): string {
   return [beginOf(fault, { run }), encodeURIComponent(world.environment.name), kind, run.drill].join(' ').slice(0, longestComment);
@@ -26,7 +26,7 @@ export function shiftComment(fault: string, { run, world, kind }: Pick<InjectCon
 
 const beginOf = (fault: string, { run }: Pick<FaultContext, 'run'>): string => `firedrill ${run.id} ${fault}`;
 
-/** Whether a shift was begun by this fault of this run. */
+/** Whether a shift was started by this fault of this run. */
 export function isShiftOf({ comment }: Pick<ZonalShift, 'comment'>, fault: string, context: Pick<FaultContext, 'run'>): boolean {
   return comment.startsWith(`${beginOf(fault, context)} `);
 }
@@ -44,7 +44,7 @@ export function tagsOfShift({ comment, startedAt, endsAt, resource }: ZonalShift
   };
 }
 
-/** All shifts that are in force. Who may not list them can't have made any. */
+/** All active shifts. Credentials that can't list them can't have started any. */
 export async function activeShifts(world: World): Promise<SeenShift[]> {
   try {
     const shifts = await (await world.zonalShift()).active();
@@ -60,7 +60,7 @@ export function balancerName(arn: string): string {
   return arn.split('/').at(-2) ?? arn;
 }
 
-/** The command by which a human moves the traffic back. */
+/** The command to move the traffic back by hand. */
 export function cancelShiftByHand(environment: Environment, id: string): string {
   return awsCommand(environment, 'arc-zonal-shift', 'cancel-zonal-shift', '--zonal-shift-id', id);
 }

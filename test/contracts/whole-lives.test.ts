@@ -175,7 +175,7 @@ describe('a drill on a platform where the service never suffers', () => {
         let theirs: unknown;
         const life = await liveThrough({ fault, spec, meanwhile: edit, beforeUndo: (aws) => (theirs ??= settings(aws)) });
         assert.ok(!isHeld(life), life.run.verdict.headline);
-        assert.match(life.run.verdict.headline, /^Inconclusive: (Not everything could be restored to how it was: |Fault f was ended by somebody else .*; )|^Not undone, a human is needed: .* somebody has edited it; restore it by hand/);
+        assert.match(life.run.verdict.headline, /^Inconclusive: (Not everything could be restored to how it was: |Fault f was ended by somebody else .*; )|^Not undone, a human is needed: .* somebody has removed its ownership tags; restore it by hand/);
         assert.deepEqual(settings(life.aws), theirs);
       });
     });

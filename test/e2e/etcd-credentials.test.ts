@@ -74,15 +74,15 @@ for (const { name, program, etcdctl: client } of etcds) describe(`${name} that w
     };
     assert.deepEqual(await asked('root', password), { shortcomings: [], warnings: [] });
     const { shortcomings, warnings } = await asked('drills', 'drills-password');
-    assert.match(shortcomings.join('\n'), /^probe data: etcd tells the hash of its data \(HashKV\) only to users with the role root: .*, or leave the probe out$/);
-    assert.match(warnings.join('\n'), /^probe lies: whether the members hold the same data will not be known, as etcd/);
+    assert.match(shortcomings.join('\n'), /^probe data: etcd gives the hash of its data \(HashKV\) only to users with the root role: .*, or leave the probe out$/);
+    assert.match(warnings.join('\n'), /^probe lies: cannot check that the members hold the same data, because etcd/);
 
     const files = runs.drills();
     writeFileSync(join(files, 'hashes.yaml'), 'name: hashes\ntitle: t\nwhy: w\nprobes: { data: { kind: etcd-hash } }\nbaseline: { for: 3s }\nfaults: []\nobserve: 1m\nrecovery: { timeout: 1m, stableFor: 3s }\nslos: [{ name: same, probe: data, always: true }]\n');
     writeFileSync(join(files, 'drills.yaml'), stringify({ name: 'locked', etcd: { endpoints: etcd.endpoints, clusterId: '0', username: 'drills', password: 'drills-password' } }));
     const { code, stdout } = await firedrill('doctor', join(files, 'hashes.yaml'), '--env', join(files, 'drills.yaml'));
     assert.equal(code, 3);
-    assert.match(stdout, /^missing   probe data: etcd tells the hash/m);
+    assert.match(stdout, /^missing   probe data: etcd gives the hash/m);
   });
 
   it('is asked beforehand whether alarms may be raised, which newer ones leave to root', async () => {
@@ -94,7 +94,7 @@ for (const { name, program, etcdctl: client } of etcds) describe(`${name} that w
       if (raised.status === 'fulfilled') await member!.setNoSpace('beef', false, 10_000);
       await world.close();
       if (username === 'root') assert.equal(raised.status, 'fulfilled');
-      assert.match(shortcomings.join(), raised.status === 'fulfilled' ? /^$/ : /^fault space: etcd gives the right to raise and end alarms only to users with the role root: give etcd\.username/);
+      assert.match(shortcomings.join(), raised.status === 'fulfilled' ? /^$/ : /^fault space: etcd gives the right to raise and clear alarms only to users with the root role: set etcd\.username/);
     }
   });
 });

@@ -35,7 +35,7 @@ describe('the lock of an environment in a Lease', () => {
 
     const body = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name, namespace: 'default' }, spec: { holderIdentity: 'someone' } };
     await connection.request({ ...call, verb: 'create', method: 'POST', path: folder, body });
-    await assert.rejects(takeLock({ environment: sampleEnvironment(), store, run: 'run-1', folder: '/x', clock: realClock }), /not made by firedrill/);
+    await assert.rejects(takeLock({ environment: sampleEnvironment(), store, run: 'run-1', folder: '/x', clock: realClock }), /not created by firedrill/);
     await end();
   });
 });

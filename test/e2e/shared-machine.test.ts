@@ -55,7 +55,7 @@ describe('on a machine that others use as well', () => {
     writeLock({ startTime: 1 });
     const { stdout, stderr } = await firedrill(6, 'stop');
     assert.match(stdout, /^run run-1 had died$/m);
-    assert.match(stderr, /run-1 is not there: it had not begun/);
+    assert.match(stderr, /run-1 is missing: either the run had not started/);
     assert.deepEqual([bystander.exitCode, bystander.signalCode], [null, null]);
   });
 

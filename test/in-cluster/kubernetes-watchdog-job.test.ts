@@ -83,7 +83,7 @@ describe('the watchdog as a Job in the cluster, in the lab', () => {
     const environment = parse(readFileSync(env, 'utf8')) as { watchdog: { job: object } };
     writeFileSync(env, stringify({ ...environment, watchdog: { job: { ...environment.watchdog.job, image: 'nobody/knows-this' } } }));
     const { stderr } = await expectExit(4, 'run', writeQuickDrill(cluster.runs, scale, probe), '--env', env, '--out', cluster.runs.path);
-    assert.match(stderr, /the watchdog has not come up within 90 s; nothing was broken; look at: kubectl -n ops describe pods -l job-name=firedrill-watchdog-/);
+    assert.match(stderr, /the watchdog did not come up within 90 s; nothing was broken; look at: kubectl -n ops describe pods -l job-name=firedrill-watchdog-/);
     await expectCluster(cluster.lab, before);
     assert.doesNotMatch(await own(), /firedrill/);
   });

@@ -35,13 +35,13 @@ const otherHours = (): { from: string; to: string } => (new Date().getUTCHours()
 
 /** What the environment file says besides, what is asked for there, and what is answered. */
 const refused: [what: string, environment: () => object, drill: Drill, says: RegExp, flags?: string[]][] = [
-  ['a protected environment', () => ({ protected: true }), kill, /environment guarded is protected; .*type --allow-protected guarded/],
-  ['a protected environment when another name is typed', () => ({ protected: true }), kill, /--allow-protected names lab, and this is environment guarded/, ['--allow-protected', 'lab']],
+  ['a protected environment', () => ({ protected: true }), kill, /environment guarded is protected; .*pass --allow-protected guarded/],
+  ['a protected environment when another name is typed', () => ({ protected: true }), kill, /--allow-protected names lab, but this is environment guarded/, ['--allow-protected', 'lab']],
   ["another one's account", () => ({ aws: { accountId: '999999999999' } }), kill, /credentials belong to AWS account \d{12}, the environment file names 999999999999/],
   ["another one's region", () => ({ aws: { region: 'us-east-1' } }), kill, /AWS answers from region eu-west-1, the environment file names us-east-1/],
   ["another one's etcd", () => ({ etcd: { clusterId: 'cafe' } }), kill, /endpoints are those of etcd cluster [0-9a-f]+, the environment file names cafe/],
   ["another one's Kubernetes", () => ({ kubernetes: { clusterUid: 'other' } }), pod, /leads to Kubernetes cluster \S+, the environment file names other/],
-  ['another time of day', () => ({ timeZone: 'UTC', windows: [otherHours()] }), kill, /it is \w+ [-0-9]+ [:0-9]+ in UTC, and drills may run every day 0?1?[68]:00/],
+  ['another time of day', () => ({ timeZone: 'UTC', windows: [otherHours()] }), kill, /it is \w+ [-0-9]+ [:0-9]+ in UTC, but drills may only run every day 0?1?[68]:00/],
   ['an end after the hours', () => ({ timeZone: 'UTC', windows: [{ from: '00:00', to: '24:00' }], blackouts: [{ from: tomorrow(), to: tomorrow(), why: 'sale' }] }), { ...kill, faults: [`${kill.faults[0]}, at: 24h`] }, /this may take until .* in UTC, into the blackout from .* \(sale\)/],
   ['a blackout', () => ({ timeZone: 'UTC', blackouts: [{ from: today(), to: today(), why: 'year-end closing' }] }), kill, /within the blackout from .* \(year-end closing\)/],
   ['a denied name', () => ({ deny: { names: ['peer-1'] } }), kill, /would hit peer-1 \(i-\w+\), group peer-1, which environment guarded denies \(deny\.names: peer-1\)/],
@@ -55,7 +55,7 @@ const refused: [what: string, environment: () => object, drill: Drill, says: Reg
   ['a group without the opt-in', () => ({ optIn: { tags: { chaos: 'allowed' } } }), suspend, /would hit group peer-1, group peer-2, group peer-3, without the opt-in/],
   ['pods without the opt-in', () => ({ optIn: { labels: { chaos: 'allowed' } } }), pod, /would hit pod web-\S+ in shop, pod web-\S+ in shop, without the opt-in .*optIn\.labels chaos: allowed/],
   ['a node without the opt-in', () => ({ optIn: { tags: { role: '*' }, labels: { chaos: 'allowed' } } }), drain, /would hit node \S+,.* without the opt-in .*optIn\.labels/],
-  ['a namespace that is not allowed', () => ({ kubernetes: { namespaces: ['bank'] } }), pod, /would hit web-\S+, web-\S+ in shop, and environment guarded allows bank/],
+  ['a namespace that is not allowed', () => ({ kubernetes: { namespaces: ['bank'] } }), pod, /would hit web-\S+, web-\S+ in shop, but environment guarded allows bank/],
   ['too many zones', () => ({ limits: { zones: 0 } }), { ...cut, limits: 'zones: 1, quorumLoss: expected' }, /1 zone would be lost \(eu-west-1a\), limits\.zones is 0/],
   ['too many instances', () => ({ limits: { instances: 0 } }), kill, /1 instance would be hit, limits\.instances is 0/],
   ['too much of a group', () => ({ limits: { groupPercent: '50%' } }), kill, /1 of 1 instance of group peer-1\S* would be down .* limits\.groupPercent is 50%/],
@@ -63,7 +63,7 @@ const refused: [what: string, environment: () => object, drill: Drill, says: Reg
   ['too many pods', () => ({ limits: { pods: 1 } }), pod, /2 pods would be hit, limits\.pods is 1/],
   ['too many pods of a workload', () => ({ limits: { podsOfWorkload: 1 } }), pod, /2 of \d+ pods of deployment\/web in shop would be down .* limits\.podsOfWorkload is 1/],
   ['too many nodes', () => ({ limits: { nodes: 0 } }), drain, /1 node would be hit, limits\.nodes is 0/],
-  ['a drill that expects to lose quorum', () => ({ limits: { quorumLoss: 'never' } }), { ...kill, limits: 'zones: 1, quorumLoss: expected' }, /says limits\.quorumLoss: expected, and environment guarded says limits\.quorumLoss: never/],
+  ['a drill that expects to lose quorum', () => ({ limits: { quorumLoss: 'never' } }), { ...kill, limits: 'zones: 1, quorumLoss: expected' }, /says limits\.quorumLoss: expected, but environment guarded says limits\.quorumLoss: never/],
   ['a lost quorum', () => ({}), { faults: ['id: f, kind: instance-terminate, select: { role: etcd, pick: 5 }'] }, /etcd would lose quorum: 9 voters - 0 not healthy - 5 to be taken = 4/],
 ];
 

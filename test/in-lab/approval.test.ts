@@ -64,7 +64,7 @@ describe('a plan that was approved, in the lab', () => {
     const hash = /add --plan (\S+)/.exec(stdout)![1]!;
     assert.ok(stdout.includes(`firedrill approve ${hash} ${drill} --env ${env} --key <your SSH key>\n`), stdout);
     const alone = await expectExit(3, 'run', drill, '--env', env, '--out', runs.path, '--plan', hash);
-    assert.match(alone.stderr, new RegExp(`^refused: environment \\S+ demands an approval, and nobody has approved plan ${hash}; `));
+    assert.match(alone.stderr, new RegExp(`^refused: environment \\S+ requires an approval, and nobody has approved plan ${hash}; `));
     assert.ok(runs.isEmpty(), 'nothing was begun');
 
     const file = join(folder, 'sent.approval');

@@ -112,7 +112,7 @@ describe('drills in bad weather, and beside other people, in the lab', () => {
     // Nothing else stands in its way.
     const limits = ['zones: 1', 'instances: 9', 'etcdMembersDown: 9', 'quorumLoss: expected'];
     const { stderr } = await expectExit(3, 'run', writeSmallDrill(runs, { faults: [one], limits }), '--lab', lab, '--out', runs.path);
-    assert.match(stderr, /refused: fault cut would hit peer-5 \(i-\w+, etcd\), peer-6 \(i-\w+, etcd\) as well, which its selection does not mean/);
+    assert.match(stderr, /refused: fault cut would hit peer-5 \(i-\w+, etcd\), peer-6 \(i-\w+, etcd\) as well, without selecting them/);
     await expectExit(0, 'plan', writeSmallDrill(runs, { faults: [one], limits: [...limits, 'bystanders: [etcd]'] }), '--lab', lab);
     await expectAccount(lab, before);
   });

@@ -41,7 +41,7 @@ describe('a run that is killed with SIGKILL, in the lab', () => {
     await expectExit(0, 'locks', '--lab', lab, '--break', basename(runs.newest()));
     // Then it is its journal that tells.
     for (const command of ['run', 'plan']) {
-      assert.match((await again(3, command, drill)).stderr, /^refused: run \S+-small-\S+ has left faults stop, cut, alone not undone; undo it with: firedrill recover \S+-small-/);
+      assert.match((await again(3, command, drill)).stderr, /^refused: run \S+-small-\S+ did not undo faults stop, cut, alone; recover with: firedrill recover \S+-small-/);
     }
 
     const { stdout } = await again(0, 'recover');
@@ -91,10 +91,10 @@ describe('a run that is killed with SIGKILL, in the lab', () => {
     }
     const first = await again(0, 'recover');
     assert.match(first.stdout, /^undone: fault stop: .*\nundone: probe writes: .*\n$/);
-    assert.match(first.stderr, new RegExp(`^run ${lost[0]} has left fault alone not undone; undo it with: firedrill recover ${lost[0]} --out `, 'm'));
+    assert.match(first.stderr, new RegExp(`^run ${lost[0]} did not undo fault alone; recover with: firedrill recover ${lost[0]} --out `, 'm'));
     const second = await again(0, 'recover');
     assert.match(second.stdout, /^undone: fault alone: .*\nundone: probe writes: .*\n$/);
-    assert.doesNotMatch(second.stderr, /has left fault/);
+    assert.doesNotMatch(second.stderr, /did not undo fault/);
     await expectAccount(lab, before);
     assert.match((await again(0, 'recover')).stdout, /has left nothing to undo/);
   });

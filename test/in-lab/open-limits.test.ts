@@ -61,6 +61,6 @@ describe('an environment file of the released version, without limits', () => {
   it('lets a gate run no drill that means to lose quorum, where it says never', async () => {
     appendFileSync(environment, 'limits: { instances: 9, quorumLoss: never }\n');
     const { stdout } = await expectInLab(3, 'gate', 'etcd-quorum-loss', '--env', environment, '--out', runs.path, '--yes');
-    assert.match(stdout, /refused: drill etcd-quorum-loss says limits\.quorumLoss: expected, and environment /);
+    assert.match(stdout, /refused: drill etcd-quorum-loss says limits\.quorumLoss: expected, but environment /);
   });
 });

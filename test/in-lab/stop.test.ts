@@ -81,7 +81,7 @@ describe('firedrill stop and firedrill locks, in the lab', () => {
     await run.ended;
     const drill = writeSmallDrill(runs, { faults: [isolate] });
     const { stderr } = await expectExit(3, 'run', drill, '--lab', lab, '--out', runs.path);
-    assert.match(stderr, /^refused: run \S+ died holding the lock of environment lab-\S+ \(lock .*\), which ends by itself at .*; undo what it may have left: firedrill recover /);
+    assert.match(stderr, /^refused: run \S+ died holding the lock of environment lab-\S+ \(lock .*\), which expires at .*; undo what it may have left: firedrill recover /);
     assert.match((await expectExit(0, 'locks', '--lab', lab)).stdout, /died; the lock ends at /);
     await expectExit(2, 'locks', '--lab', lab, '--break', 'another-run');
     assert.match((await expectExit(0, 'stop', '--lab', lab)).stdout, /had died\nundone: fault alone: /);

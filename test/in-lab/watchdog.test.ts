@@ -54,7 +54,7 @@ describe('the watchdog, in the lab', () => {
     const { pid } = run.child;
     const [watchdog] = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim().split(' ').filter((child) => readFileSync(`/proc/${child}/cmdline`, 'utf8').includes('\0watchdog\0'));
     process.kill(Number(watchdog), 'SIGKILL');
-    while (!entries().some((entry) => entry.type === 'note' && /^the watchdog is gone: .*; a new one is started$/.test(entry.text))) await wait(100);
+    while (!entries().some((entry) => entry.type === 'note' && /^the watchdog is gone: .*; starting a new one$/.test(entry.text))) await wait(100);
     run.child.kill('SIGKILL');
     await run.ended;
     await allUndone();

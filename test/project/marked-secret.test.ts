@@ -81,8 +81,8 @@ describe('a marked secret', function () {
 
   it('is refused in every address of an environment, and in commands, with what to do', async () => {
     const url = `https://user:${marked}@host.example/`;
-    assert.match(await written('environment', { name: 'x', reportUrl: url }), /reportUrl has a user or a password in it; give the address alone/);
-    assert.match(await written('environment', { name: 'x', traffic: { hosts: ['a'], maxRate: '1/s', maxRequests: 1, urls: [url] } }), /traffic\.urls\[0\] has a user or a password/);
+    assert.match(await written('environment', { name: 'x', reportUrl: url }), /reportUrl contains a user or a password; give only the address/);
+    assert.match(await written('environment', { name: 'x', traffic: { hosts: ['a'], maxRate: '1/s', maxRequests: 1, urls: [url] } }), /traffic\.urls\[0\] contains a user or a password/);
     assert.match(await written('environment', { name: 'x', commands: { a: { run: ['curl', url] } } }), /commands\.a\.run\[1\] has a password .* from a variable: \[sh, -c, /);
   });
 

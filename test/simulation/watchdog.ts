@@ -48,7 +48,7 @@ export class SimulatedWatchdog {
     now.actor.kill(why);
     if (this.#isOver || this.#harness.process.isDead()) return;
     if (this.#started <= mostNew) this.#start();
-    else this.lost.abort(new Error('the watchdog is gone, and no new one stays'));
+    else this.lost.abort(new Error('the watchdog is gone, and its replacements keep failing'));
   }
 
   /** Nothing is left to do. */

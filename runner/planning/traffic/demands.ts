@@ -3,7 +3,7 @@ import type { Kinds, TrafficDemand } from '../../kinds/index.ts';
 import { hostsOfRequest } from '../../platform/index.ts';
 import { partsOf } from './load-parts.ts';
 
-/** All that a drill would send, each probe and each load on its own. */
+/** Everything a drill would send, listed per probe and per load. */
 export function demandsOf({ probes, load = {} }: Pick<Scenario, 'probes' | 'load'>, kinds: Kinds): TrafficDemand[] {
   const ofProbes = Object.entries(probes).flatMap(([name, spec]) => {
     const traffic = kinds.probes[spec.kind]?.traffic?.(spec);

@@ -9,13 +9,13 @@ export interface LoadPart {
   readonly perSecond: number;
   readonly rampMs: number;
   readonly timeoutMs: number;
-  /** The same request to the second target, where the load has a shadow of it. */
+  /** The same request to the second target, where the load shadows it. */
   readonly copy: RequestSpec | undefined;
-  /** What is taken out of both bodies before they are compared. */
+  /** What is removed from both bodies before they are compared. */
   readonly normalise: readonly string[];
 }
 
-/** Each endpoint has its part of the rate, by weight. */
+/** Each endpoint gets its share of the rate, by weight. */
 export function partsOf(load: string, { rate, ramp = 0, timeout, endpoints, shadow }: Load): LoadPart[] {
   const weights = Object.values(endpoints).reduce((sum, { weight }) => sum + weight, 0);
   return Object.entries(endpoints).map(([endpoint, { weight, ...spec }]) => ({
@@ -30,7 +30,7 @@ export function partsOf(load: string, { rate, ramp = 0, timeout, endpoints, shad
   }));
 }
 
-/** The same request to another address. What names the first one's host, in a header or for its certificate, is left out. */
+/** The same request to another address, without the original's Host header and TLS server name. */
 function copyOf({ serverName: _, ...spec }: RequestSpec, to: string): RequestSpec {
   const { pathname, search } = new URL(spec.url);
   const headers = Object.fromEntries(Object.entries(spec.headers).filter(([name]) => name.toLowerCase() !== 'host'));

@@ -4,8 +4,7 @@ import type { Standing } from '../../kinds/index.ts';
 import { withZones } from '../plan.ts';
 
 /**
- * Probes that stand in what the faults hit: what they measure is then their own end as well. No reason to refuse, as a
- * drill may mean it.
+ * Probes that run on something the faults hit, and so also measure their own outage. Only a warning, since a drill may intend it.
  */
 export function vantageWarnings({ probes }: Pick<Scenario, 'probes'>, { faults, zones }: Pick<Plan, 'faults' | 'zones'>): string[] {
   const targets = faults.flatMap((fault) => fault.targets);
@@ -17,7 +16,7 @@ export function vantageWarnings({ probes }: Pick<Scenario, 'probes'>, { faults, 
     const hit = targets.find((target) => (zone !== undefined && target.zone === zone) || nodes.includes(nodeOf(target)) || nodes.includes(target.id));
     if (!hit) return [];
     const where = zone !== undefined && hit.zone === zone ? `in zone ${zone}` : `on node ${nodeOf(hit)}`;
-    return [`probe ${name} stands ${where}, where ${hit.name} is to be hit: it will also measure what happens to itself; run it outside, or ignore this if intended`];
+    return [`probe ${name} runs ${where}, where ${hit.name} is to be hit: it will also measure what happens to itself; run it outside, or ignore this if intended`];
   });
 }
 

@@ -5,16 +5,16 @@ import { ExpectedError, messageOf, privateFile, readPlain, replaceFile, type Clo
 import { holdIn } from './hold.ts';
 import { lockRecord, type Hold, type LockRecord, type LockStore } from './record.ts';
 
-/** How long a change of the lock may take: whoever is in the middle of one for longer has died there. */
+/** How long a change to the lock may take: a process that takes longer has died in the middle of it. */
 export const changeMs = 5_000;
 const tryAgainMs = 20;
-/** The beginning of a record, or what a disk has in its place when power was lost. */
+/** The start of a record, or the zeros that a power loss leaves in its place. */
 const halfWritten = /^(\{"run":|\0*$)/;
 
 /**
  * A lock in a file. It works while the platform is down, and on a folder that several machines share.
  *
- * @param path its file; beside it lies `<path>.changing` while somebody changes it, and `<path>.hold` while the environment is on hold
+ * @param path its file; `<path>.changing` exists while it is being changed, and `<path>.hold` while the environment is on hold
  */
 export function fileStore(path: string, clock: Clock): LockStore {
   return {
@@ -33,25 +33,25 @@ export function fileStore(path: string, clock: Clock): LockStore {
   };
 }
 
-/** Whatever is there is a hold, also where it is not this user's to read. @throws ExpectedError when that can't be told */
+/** Any file at this path is a hold, even one this user can't read. @throws ExpectedError if it is unclear whether there is one */
 export async function readHoldFile(path: string): Promise<Hold | undefined> {
   try {
     const found = lstatSync(path, { throwIfNoEntry: false });
-    return found && holdIn((await readPlain(path)) ?? `${path} is there`, { by: `the user with uid ${found.uid}`, since: found.mtime.toISOString() });
+    return found && holdIn((await readPlain(path)) ?? `${path} exists`, { by: `the user with uid ${found.uid}`, since: found.mtime.toISOString() });
   } catch (error) {
     throw new ExpectedError(`the hold ${path} can't be read: ${messageOf(error)}`, undefined, { cause: error });
   }
 }
 
-/** Other users may read it: they are to know why nothing starts. @throws ExpectedError */
+/** Readable by other users, so that they can see why nothing starts. @throws ExpectedError */
 export function writeHoldFile(path: string, hold: Hold | undefined): Promise<void> {
   return orSay(path, async () => (hold ? replaceFile(path, `${JSON.stringify(hold)}\n`, { mode: 0o644 }) : rm(path, { force: true })));
 }
 
 /**
- * Lets `work` change a lock's file with nobody in between.
+ * Gives `work` exclusive access to a lock file.
  *
- * @param work is given what writes the record, or removes it
+ * @param work gets a function that writes or removes the record
  * @throws ExpectedError when that can't be done, and what `work` throws
  */
 export async function alone<T>(path: string, clock: Clock, work: (write: (next: LockRecord | undefined) => Promise<void>) => Promise<T>): Promise<T> {
@@ -63,7 +63,7 @@ export async function alone<T>(path: string, clock: Clock, work: (write: (next: 
         if (!next) return rm(path, { force: true });
         const fresh = `${path}.${token}`;
         await writeFile(fresh, JSON.stringify(next), { flag: 'wx', ...privateFile });
-        // Somebody may have taken us for dead meanwhile: then it is theirs to change.
+        // Another process may have assumed we were dead and taken over in the meantime.
         await ((await isOurTurn()) ? rename(fresh, path) : rm(fresh));
       }),
     );
@@ -72,7 +72,7 @@ export async function alone<T>(path: string, clock: Clock, work: (write: (next: 
   }
 }
 
-/** In a folder that others share, what is theirs can't be replaced or removed. */
+/** In a shared folder, other users' files can't be replaced or removed. */
 async function orSay<T>(path: string, change: () => Promise<T>): Promise<T> {
   try {
     return await change();
@@ -82,7 +82,7 @@ async function orSay<T>(path: string, change: () => Promise<T>): Promise<T> {
   }
 }
 
-/** Keeps all others from changing it until `.changing` is removed. */
+/** Blocks all other changes until `.changing` is removed. */
 async function begin(path: string, clock: Clock): Promise<string> {
   const guard = `${path}.changing`;
   const token = randomUUID();
@@ -94,7 +94,7 @@ async function begin(path: string, clock: Clock): Promise<string> {
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw new ExpectedError(`the lock ${path} can't be taken: ${messageOf(error)}`, undefined, { cause: error });
     }
-    if (clock.now() > untilMs) throw new ExpectedError(`the lock ${path} can't be taken: ${guard} stays; delete it when no firedrill runs`);
+    if (clock.now() > untilMs) throw new ExpectedError(`the lock ${path} can't be taken: ${guard} is not going away; delete it when firedrill is not running`);
     if (clock.wall() - (await changedAt(guard)) > changeMs) await orSay(path, () => rm(guard, { force: true }));
     await clock.sleep(tryAgainMs);
   }
@@ -105,9 +105,9 @@ async function readRecord(path: string): Promise<LockRecord | undefined> {
 }
 
 /**
- * What a crash left half-written counts for nothing; anything else that is no lock is left alone: it may be somebody's.
+ * A record left half-written by a crash is ignored. Any other file that isn't a lock is left alone: it may be somebody else's.
  *
- * @param text of the file; undefined when it isn't there
+ * @param text of the file; undefined if it doesn't exist
  * @throws ExpectedError
  */
 export function recordIn(text: string | undefined, path: string): LockRecord | undefined {
@@ -116,7 +116,7 @@ export function recordIn(text: string | undefined, path: string): LockRecord | u
     return lockRecord.parse(JSON.parse(text));
   } catch (error) {
     if (error instanceof SyntaxError && halfWritten.test(text)) return undefined;
-    throw new ExpectedError(`${path} is not a lock that firedrill has made: name another file as the lock, or delete this one when no firedrill runs`, undefined, { cause: error });
+    throw new ExpectedError(`${path} is not a firedrill lock file: use another file as the lock, or delete this one when firedrill is not running`, undefined, { cause: error });
   }
 }
 
@@ -129,7 +129,7 @@ async function textOf(path: string): Promise<string | undefined> {
   }
 }
 
-/** Milliseconds since 1970; never, when it is gone. */
+/** Milliseconds since 1970; infinity if the file is gone. */
 async function changedAt(path: string): Promise<number> {
   try {
     return (await stat(path)).mtimeMs;

@@ -15,8 +15,8 @@ export async function askToStop(store: LockStore, by: string, clock: Clock): Pro
 /**
  * Takes a lock away from whoever holds it.
  *
- * @param run whose: a lock that is another's by now is left alone
- * @throws ExpectedError when it is not held by that run, or its process lives on this machine
+ * @param run the expected holder: a lock that has since passed to another run is left alone
+ * @throws ExpectedError when it is not held by that run, or its process is alive on this machine
  */
 export async function breakLock(store: LockStore, run: string, clock: Clock): Promise<void> {
   await store.change((held) => {
@@ -27,7 +27,7 @@ export async function breakLock(store: LockStore, run: string, clock: Clock): Pr
   });
 }
 
-/** Gives back the lock that a run died holding. What another holds, or it still holds alive, is left alone. */
+/** Releases the lock that a run died holding. Does nothing if another run holds it, or this one is still alive. */
 export async function freeDeadLock(store: LockStore, run: string, clock: Clock): Promise<void> {
   await store.change((held) => (held?.run === run && !isAlive(held, clock) ? held.displaced : held));
 }

@@ -19,13 +19,13 @@ interface Lease {
 
 interface Content {
   readonly record: LockRecord | undefined;
-  /** As it stands in its annotation. */
+  /** The raw text of its annotation. */
   readonly hold: string | undefined;
 }
 
 /**
- * A lock in a Lease of `coordination.k8s.io`: it is seen from every machine that reaches the cluster. While the API is
- * down nobody can take it, and its holder keeps it.
+ * A lock in a `coordination.k8s.io` Lease, visible from every machine that can reach the cluster. While the API is down nobody can take it, and its
+ * holder keeps it.
  *
  * @param connect makes the connection when it is first needed
  */
@@ -68,9 +68,9 @@ export function leaseStore(lease: { readonly namespace: string; readonly name: s
         await put(next, before);
         return next;
       } catch (error) {
-        // Somebody was quicker, or had made it, or had deleted it: what is there now is another question.
+        // Somebody else changed, created or deleted it first: read it again and decide again.
         if (!isConflict(error) && !isGone(error)) throw error;
-        if (attempt === tries) throw new ExpectedError(`${where} is changed by others all the time`, undefined, { cause: error });
+        if (attempt === tries) throw new ExpectedError(`${where} keeps being changed by someone else`, undefined, { cause: error });
       }
     }
   };
@@ -84,18 +84,18 @@ export function leaseStore(lease: { readonly namespace: string; readonly name: s
   };
 }
 
-/** What is there but is not ours (another tool's Lease of that name) is not read, and not overwritten either. */
+/** A Lease that isn't ours (another tool's, with the same name) is neither read nor overwritten. */
 function recordOf(lease: Lease | undefined): LockRecord | undefined {
   if (!lease) return undefined;
   const text = lease.metadata.annotations?.[lockAnnotation];
-  // One that was made for a hold, and what kubectl leaves of it.
+  // A Lease created only for a hold, or what is left once kubectl has removed the hold.
   if (text === undefined && Object.keys(lease.spec ?? {}).length === 0) return undefined;
   const read = lockRecord.safeParse(jsonOf(text));
   if (read.success) return read.data;
-  throw new ExpectedError('the Lease that the environment file names as its lock was not made by firedrill; name another');
+  throw new ExpectedError('the Lease that the environment file names as its lock was not created by firedrill; choose another name');
 }
 
-/** Of one that was set by hand, the API server has noted which program did it, and when. */
+/** For a hold set by hand, the API server records which program set it, and when. */
 function holdOf(lease: Lease | undefined): Hold | undefined {
   const text = lease?.metadata.annotations?.[holdAnnotation];
   if (text === undefined) return undefined;

@@ -8,18 +8,18 @@ import { whyOnHold } from './hold.ts';
 import { isOver, whyNot } from './holder.ts';
 import type { LockRecord, LockStore } from './record.ts';
 
-/** How the lock stands for who would take it now. */
+/** The state of the lock for a run that wanted to take it now. */
 export interface LockStanding {
-  /** Why nothing more may be broken yet, each with what to do: dead runs may have left something, wherever their journals are kept. */
+  /** Why nothing may be broken yet, each with a remedy: dead runs may have left something behind, wherever their journals are. */
   readonly left: readonly string[];
-  /** Why it can't be taken just now, as somebody holds it. */
+  /** Why it can't be taken right now: somebody holds it. */
   readonly busy?: string;
-  /** Why nothing may start, as the environment is on hold. */
+  /** Why nothing may start: the environment is on hold. */
   readonly onHold?: string;
 }
 
 /**
- * Touches the lock as who takes it does, and leaves it as it is.
+ * Accesses the lock the way taking it would, but leaves it unchanged.
  *
  * @throws ExpectedError when nobody could take it
  */
@@ -31,7 +31,7 @@ export async function lockStanding(store: LockStore, clock: Clock): Promise<Lock
   return isOver(held, clock) ? { ...free, left: await leftBy(held, store) } : { ...free, busy: whyNot(held, store, clock) };
 }
 
-/** The same, of a lock that is over. */
+/** The same, for an expired lock. */
 export async function leftBy(held: LockRecord, store: Pick<LockStore, 'where'>): Promise<string[]> {
   const others = held.displaced ? await leftBy(held.displaced, store) : [];
   if (held.leavesNothing) return others;
@@ -56,7 +56,7 @@ async function journalOf({ run, host, folder }: LockRecord): Promise<LeftRun | N
 
 function whatItLeft({ run, host, folder, environment }: LockRecord, { where }: Pick<LockStore, 'where'>): string {
   return (
-    `run ${run} died on ${host} holding the lock of environment ${environment} (${where}), and what it may have left can't be told from here, without its journal in ${folder}; ` +
-    `undo it there: firedrill recover ${quoted(folder)}; where that is gone, by its tags: firedrill recover --sweep --env <file>; if you know that nothing is left: firedrill locks --env <file> --break ${quoted(run)}`
+    `run ${run} died on ${host} holding the lock of environment ${environment} (${where}), and there is no way to tell from here what it left behind without its journal in ${folder}; ` +
+    `undo it there: firedrill recover ${quoted(folder)}; if the journal is gone, use the tags: firedrill recover --sweep --env <file>; if you know that nothing is left: firedrill locks --env <file> --break ${quoted(run)}`
   );
 }

@@ -13,27 +13,27 @@ import { lastsMs, type LockRecord, type LockStore, type UntaggedFault } from './
 
 /** How often its holder renews it, in milliseconds. */
 const usualRenewalMs = 10_000;
-/** How long one holds that was left: longer than the pause between two attempts to undo. */
+/** How long a lock lasts after `leave`: longer than the pause between two attempts to undo. */
 const leftLastsMs = 3 * 60_000;
 
 export interface Lock {
-  /** Aborted when the run is to end: somebody asked for that or has set a hold, or the lock is another's now. */
+  /** Aborted when the run must end: somebody asked it to stop, set a hold, or took the lock. */
   readonly ended: AbortSignal;
   /**
-   * From now on the run may leave what has to be undone: nobody takes the lock of a dead run before that is seen to.
+   * From now on the run may leave something to undo: if it dies, nobody gets the lock until that is dealt with.
    *
    * @param untagged what a sweep of the platform may not find
-   * @throws ExpectedError when the lock can't say so: nothing may be broken then
+   * @throws ExpectedError if this can't be recorded in the lock; nothing may be broken then
    */
   mayBreak(untagged?: readonly UntaggedFault[]): Promise<void>;
   /**
-   * Gives it back, to the dead run from which it was taken over to undo what another had left. Never throws: one that can't be given back
-   * ends by itself.
+   * Releases the lock. If it was taken over from a dead run in order to recover a different one, it goes back to that dead run. Never throws: a lock
+   * that can't be released expires.
    *
-   * @param isAllUndone what that run had left is undone as well
+   * @param isAllUndone what that dead run left has been undone too
    */
   release(isAllUndone?: boolean): Promise<void>;
-  /** Lets go of it while something is still broken: only who undoes that may take it. Never throws. */
+  /** Lets go of it while something is still broken: it can then be taken only to undo that. Never throws. */
   leave(): Promise<void>;
 }
 
@@ -44,13 +44,13 @@ export interface LockInput {
   /** Where the run's journal is or will be, for those who find the lock. */
   readonly folder: string;
   readonly clock: Clock;
-  /** To put back what a run has left: takes over from that run, and from any that is dead on this machine. */
+  /** For recovering a run: takes over from that run, and from any dead run on this machine. */
   readonly restoring?: boolean;
-  /** What the run has left is undone now: others are told so. */
+  /** Tells others that the run's faults are being undone. */
   readonly undoing?: boolean;
-  /** How often it is renewed, in milliseconds, where somebody listens for that. */
+  /** How often it is renewed, in milliseconds, if renewals serve as a heartbeat. */
   readonly renewEveryMs?: number;
-  /** A line for people, when the lock can't be read, and when it can again. */
+  /** Logs a line when the lock becomes unreadable, and when it is readable again. */
   note?(text: string): void;
 }
 
@@ -62,10 +62,10 @@ export function lockStore(environment: Environment, world: Pick<World, 'kubernet
 }
 
 /**
- * Keeps a second run out of an environment: one drill at a time. It outlives a harness that dies, and ends by itself a
- * minute later; then it is taken over once nothing is left that the dead one has broken.
+ * Keeps a second run out of an environment: one drill at a time. If the harness dies, the lock expires a minute later, and can be taken over once
+ * everything the dead run broke has been undone.
  *
- * @throws Refused when another holds it, or the environment is on hold; ExpectedError when it can't be told
+ * @throws Refused when another holds it, or the environment is on hold; ExpectedError when its state is unknown
  */
 export async function takeLock(input: LockInput): Promise<Lock> {
   const { environment, store, run, folder, clock, restoring = false, undoing = false } = input;
@@ -80,13 +80,13 @@ export async function takeLock(input: LockInput): Promise<Lock> {
     // Nobody may keep a run from undoing what it broke.
     if (others?.isAtWork && !restoring) throw new Refused([others.says]);
     const displaced = held?.run === run || held?.leavesNothing ? held.displaced : held;
-    // Who recovers may die as well.
+    // The process that recovers may die too.
     const untagged = held?.run === run ? held.untagged : undefined;
     return { ...own, renewed: now(), ...(untagged ? { untagged } : {}), ...(restoring && displaced ? { displaced } : {}) };
   });
   const lock = keep(input, own);
   try {
-    // Whoever has set a hold meanwhile may have found no run to end.
+    // Somebody may have set a hold in the meantime, and found no run to stop.
     if (!restoring) await requireNoHold(store);
   } catch (error) {
     await lock.release();
@@ -108,8 +108,7 @@ async function overAndUndone(store: LockStore, clock: Clock): Promise<string | u
 }
 
 /**
- * A lock of another machine that seems to have ended may only have been written by a clock that is behind ours: while it
- * still changes, somebody holds it.
+ * Another machine's lock may only look expired because its clock is behind ours: as long as the lock keeps changing, somebody holds it.
  */
 async function waitOutSkew(store: LockStore, clock: Clock): Promise<void> {
   const seen = await store.read();
@@ -125,7 +124,7 @@ async function waitOutSkew(store: LockStore, clock: Clock): Promise<void> {
   }
 }
 
-/** Looks again and again until it is released. */
+/** Polls the lock until it is released. */
 function keep({ store, run, clock, restoring = false, renewEveryMs = usualRenewalMs, note = () => {} }: LockInput, own: LockRecord): Lock {
   const ended = new AbortController();
   const done = new AbortController();
@@ -133,7 +132,7 @@ function keep({ store, run, clock, restoring = false, renewEveryMs = usualRenewa
   const isOurs = (held: LockRecord): boolean => held.run === run && held.pid === own.pid && held.host === own.host;
   const look = async (): Promise<void> => {
     const held = await store.read();
-    if (!held || !isOurs(held)) return ended.abort(new Error(`the lock of the environment was taken from this run (${store.where}${held ? `, now of run ${held.run}` : ''})`));
+    if (!held || !isOurs(held)) return ended.abort(new Error(`the lock of the environment was taken from this run (${store.where}${held ? `, now held by run ${held.run}` : ''})`));
     if (held.stop) return ended.abort(new Error(`firedrill stop, by ${held.stop.by}`));
     if (clock.wall() - Date.parse(held.renewed) >= renewEveryMs) await store.change((current) => (current && isOurs(current) ? { ...current, renewed: new Date(clock.wall()).toISOString() } : current));
     const hold = restoring || ended.signal.aborted ? undefined : await store.readHold();
@@ -147,13 +146,13 @@ function keep({ store, run, clock, restoring = false, renewEveryMs = usualRenewa
         if (failure !== undefined) note(`the lock can be read again (${store.where})`);
         failure = undefined;
       } catch (error) {
-        // What is being broken may be what keeps the lock: the run goes on, and nobody else can take it either.
+        // The fault may be hitting whatever stores the lock: the run continues, and nobody else can take the lock either.
         if (failure === undefined) note(`the lock can't be read (${store.where}): ${messageOf(error)}`);
         failure = messageOf(error);
       }
     }
   })();
-  // Ends by being told to.
+  // The loop ends by being aborted.
   const settled = looking.catch((error: unknown) => {
     if (!done.signal.aborted) throw error;
   });
@@ -163,7 +162,7 @@ function keep({ store, run, clock, restoring = false, renewEveryMs = usualRenewa
     try {
       await store.change((held) => (held && isOurs(held) ? next(held) : held));
     } catch (error) {
-      note(`the lock could not be released (${store.where}): ${messageOf(error)}; it ends by itself within ${time(lastsMs)}`);
+      note(`the lock could not be released (${store.where}): ${messageOf(error)}; it expires within ${time(lastsMs)}`);
     }
   };
   return {

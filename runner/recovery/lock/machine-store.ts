@@ -8,26 +8,26 @@ const lockOrHold = /^(firedrill-[0-9a-f]{16}\.lock)(?:\.hold)?$/;
 const lookAgainMs = 20;
 
 /**
- * The lock of an environment on this machine: a file in a folder of this user's own, with a copy in the shared temporary
- * folder. The copy is what version 0.1 looks at, and how other users learn that somebody is at work. Of their copies only
- * the owner and the age are believed. A hold is in a folder that outlasts a reboot, with a copy there too, by which it holds for all users.
+ * An environment's lock on this machine: a file in a folder private to this user, with a copy in the shared temporary folder. Version 0.1 reads the
+ * copy, and it tells other users that a drill is running. Only the owner and age of their copies are trusted. A hold is kept in a folder that
+ * survives a reboot, also with a shared copy, so that it applies to all users.
  *
  * @param name of the file, by the platform: {@link lockName}
- * @param variables of this process, which say where the own folder is
+ * @param variables of this process, which locate the user's private folder
  */
 export function machineStore(name: string, variables: NodeJS.ProcessEnv, clock: Clock): LockStore {
-  // Asked for each time: a folder that came with a login goes with it, and the run may go on.
+  // Looked up every time: a folder created at login is removed at logout, and the run may outlast it.
   const own = (): string => join(lockFolder(variables), name);
   const shared = temporaryFolder(variables);
   const copy = join(shared, name);
   const others = (): OthersLock | undefined => tellOf(copy, notOurs(copy), clock);
   const recordAt = async (path: string): Promise<LockRecord | undefined> => recordIn(await readOwn(path), path);
-  // Version 0.1 changes the copy alone, so that is newer where they differ.
+  // Version 0.1 changes only the copy, so if they differ the copy is newer.
   const read = async (): Promise<LockRecord | undefined> => (await recordAt(copy)) ?? recordAt(own());
   const holds = (): string[] => [ownFolder('state', variables), shared].flatMap((folder) => (folder === undefined ? [] : join(folder, `${name}.hold`)));
   return {
     get where() {
-      // Its holder may have had another folder of their own.
+      // Its holder may have had a different private folder.
       return `lock ${!existsSync(own()) && existsSync(copy) && !notOurs(copy) ? copy : own()}`;
     },
     lookEveryMs: 500,
@@ -48,7 +48,7 @@ export function machineStore(name: string, variables: NodeJS.ProcessEnv, clock: 
     },
     readHold: async () => (await Promise.all(holds().map(readHoldFile))).find((hold) => hold !== undefined),
     async setHold(hold) {
-      // Another user's copy holds already; where nobody can write, nobody looks for one.
+      // Another user's copy is already a hold, and nobody looks for one in a folder that isn't writable.
       for (const path of holds()) if (!hold || (!notOurs(path) && isWritable(dirname(path)))) await writeHoldFile(path, hold);
     },
   };
@@ -65,9 +65,9 @@ export function locksOfMachine(variables: NodeJS.ProcessEnv, clock: Clock): Lock
 function lockFolder(variables: NodeJS.ProcessEnv): string {
   const folder = ownFolder('runtime', variables);
   if (folder === undefined) {
-    throw new ExpectedError('no folder for locks can be made that is yours alone; set XDG_RUNTIME_DIR to one of yours with mode 0700, or name a file as the lock in the environment file');
+    throw new ExpectedError('a private folder for locks could not be created; set XDG_RUNTIME_DIR to a folder that you own, with mode 0700, or name a file as the lock in the environment file');
   }
-  // Labs have their folders beside it, and none begins with a dot.
+  // Lab folders are next to it, and their names never start with a dot.
   const locks = join(folder, '.locks');
   mkdirSync(locks, privateFolder);
   return locks;
@@ -90,9 +90,9 @@ function namesIn(folder: string): string[] {
   }
 }
 
-/** Whoever changes it, of any user, is waited for; but nobody can keep it from being taken by never ending. */
+/** Waits for a change in progress by any user, but not forever: a change that never ends must not block the lock. */
 async function canBeChanged(shared: string, copy: string, clock: Clock): Promise<boolean> {
-  // Where nobody can write, nobody has a copy.
+  // A folder that isn't writable holds no copy.
   if (!isWritable(shared)) return false;
   const untilMs = clock.now() + changeMs;
   while (notOurs(`${copy}.changing`)) {
@@ -111,7 +111,7 @@ function tellOf(path: string, found: NotOurs | undefined, clock: Clock): OthersL
   return {
     isAtWork,
     says: isAtWork
-      ? `${which}, ${renewed}: a drill of theirs seems to be under way on this platform; wait for its end, or, if there is none, name a lock of your own in the environment file: lock: { file: … }`
-      : `${which}, ${renewed}: it is not read, and keeps nobody out`,
+      ? `${which}, ${renewed}: they seem to be running a drill on this platform; wait for it to end or, if they are not, set your own lock in the environment file: lock: { file: … }`
+      : `${which}, ${renewed}: it is ignored, and blocks nobody`,
   };
 }

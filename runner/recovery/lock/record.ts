@@ -1,29 +1,29 @@
 import { z } from 'zod';
 
-/** What a lock says of who holds it. Plain data: it is a file's content, or a Lease's. */
+/** Who holds a lock. Plain data: the content of a file or a Lease. */
 export const lockRecord = z.object({
   run: z.string(),
   environment: z.string(),
   host: z.string(),
   pid: z.number(),
-  /** When that process started, in clock ticks since boot: its number may be another's by now. */
+  /** When that process started, in clock ticks since boot: its pid may have been reused since. */
   startTime: z.number().optional(),
-  /** UTC, as all times here. */
+  /** UTC, like all times here. */
   since: z.string(),
   renewed: z.string(),
-  /** How long it holds from `renewed` on when nobody renews it. */
+  /** How long it lasts after `renewed` unless it is renewed again. */
   lastsMs: z.number(),
   /** The folder of the run, on that host. */
   folder: z.string(),
-  /** The run is over, and this process undoes what it has left. */
+  /** The run is over, and this process is undoing what it left. */
   undoing: z.boolean().optional(),
-  /** The run is over, what it has left is not undone, and nobody is at it right now: who undoes it may take the lock, and nobody else. */
+  /** The run is over, its faults are not undone, and nobody is working on them: the lock may be taken only to undo them. */
   left: z.boolean().optional(),
-  /** Set until the run comes to breaking what has to be undone. Version 0.1 never says it. */
+  /** Set until the run breaks something that needs undoing. Version 0.1 never sets it. */
   leavesNothing: z.boolean().optional(),
-  /** Faults of which the platform carries no tags, so that a sweep may not find them, with how each is undone by hand. */
+  /** Faults that leave no tags on the platform, so a sweep may miss them, and how to undo each by hand. */
   untagged: z.array(z.object({ fault: z.string(), byHand: z.string() })).optional(),
-  /** Whose lock was taken over to undo what another run has left: it gets it back, as it may have left something itself. */
+  /** The lock that was taken over to recover a different run. It is put back afterwards, since its run may have left something too. */
   get displaced() {
     return lockRecord.optional();
   },
@@ -38,12 +38,12 @@ export interface UntaggedFault {
   readonly byHand: string;
 }
 
-/** What dead runs may have left and no tag tells of, also those from which the lock was taken over. */
+/** Untagged faults that dead runs may have left, including runs whose lock was taken over. */
 export function untaggedBy(held: LockRecord): (UntaggedFault & Pick<LockRecord, 'run' | 'host' | 'folder'>)[] {
   return withDisplaced(held).flatMap(({ run, host, folder, untagged = [] }) => untagged.map((one) => ({ ...one, run, host, folder })));
 }
 
-/** Runs that came to breaking what has to be undone, also those from which the lock was taken over. */
+/** Runs that got as far as breaking something that needs undoing, including runs whose lock was taken over. */
 export function brokenBy(held: LockRecord): readonly Pick<LockRecord, 'run' | 'renewed'>[] {
   return withDisplaced(held).filter(({ leavesNothing }) => !leavesNothing);
 }
@@ -52,12 +52,12 @@ function withDisplaced(held: LockRecord): readonly LockRecord[] {
   return [held, ...(held.displaced ? withDisplaced(held.displaced) : [])];
 }
 
-/** How long a lock holds that nobody renews, in milliseconds. */
+/** How long a lock lasts without a renewal, in milliseconds. */
 export const lastsMs = 60_000;
 
-/** What another user of this machine has in the place of a lock. */
+/** Another user's file at the lock's path on this machine. */
 export interface OthersLock {
-  /** Whether it was renewed of late. */
+  /** Whether it was renewed recently. */
   readonly isAtWork: boolean;
   /** For people: whose it is, and what to do. */
   readonly says: string;
@@ -65,9 +65,9 @@ export interface OthersLock {
 
 export const holdSchema = z.object({
   reason: z.string(),
-  /** As they call themselves. */
+  /** Self-reported. */
   by: z.string(),
-  /** UTC; left out where nothing tells it. */
+  /** UTC; omitted if unknown. */
   since: z.string().optional(),
 });
 
@@ -78,31 +78,31 @@ export type Hold = Readonly<z.output<typeof holdSchema>>;
 export interface LockStore {
   /** For people: `lock /tmp/x.lock`, `Lease ops/firedrill`. */
   readonly where: string;
-  /** How often its holder looks whether it is wanted, in milliseconds. */
+  /** How often its holder checks for a request to stop, in milliseconds. */
   readonly lookEveryMs: number;
-  /** @returns undefined when nobody holds it. What is there and no lock of ours is left alone: a file is an error at once, a Lease when it is to be taken */
+  /** @returns undefined if nobody holds it. Anything that isn't our lock is left alone: a file fails at once, a Lease on an attempt to take it */
   read(): Promise<LockRecord | undefined>;
-  /** What another user has there; only of a lock that all users of this machine share. */
+  /** Another user's lock; only for locks shared by all users of this machine. */
   others?(): OthersLock | undefined;
   /**
-   * Replaces what is there by what `decide` makes of it, with nobody in between: it may be asked again when somebody was.
+   * Atomically replaces the record with the result of `decide`, which may be called again after a concurrent change.
    *
-   * @param decide gets what is there, and what another user has there; what it throws is passed on, and nothing is changed. The same back: nothing is changed
-   * @returns what is there now
+   * @param decide gets the current record and any other user's lock. If it throws or returns the same record, nothing changes; errors are passed on
+   * @returns the new record
    * @throws ExpectedError when it can't be changed
    */
   change(decide: (held: LockRecord | undefined, others?: OthersLock) => LockRecord | undefined): Promise<LockRecord | undefined>;
   /**
-   * A hold is kept with the lock, and stays whoever takes the lock or gives it back.
+   * A hold is stored with the lock, and stays in place when the lock is taken or released.
    *
-   * @throws ExpectedError when it can't be told whether there is one
+   * @throws ExpectedError if it is unclear whether there is one
    */
   readHold(): Promise<Hold | undefined>;
   /** @param hold undefined releases it */
   setHold(hold: Hold | undefined): Promise<void>;
 }
 
-/** When it ends unless it is renewed: milliseconds since 1970. */
+/** When it expires unless it is renewed: milliseconds since 1970. */
 export function endsAt({ renewed, lastsMs }: LockRecord): number {
   return Date.parse(renewed) + lastsMs;
 }

@@ -4,19 +4,19 @@ import { isNeededToUndo, type UndoRecords } from './record.ts';
 const nothing = (): void => {};
 
 /**
- * A journal whose undo records are stored a second time: its `commit` resolves only when they are on the disk and there.
- * What can't be stored there must not be injected, so that fails the commit.
+ * A journal whose undo records are also stored elsewhere: `commit` resolves only once they are both on disk and in the copy. A fault whose record
+ * can't be copied must not be injected, so that fails the commit.
  *
  * @param journal the journal itself
  * @param copy where the second copy goes
- * @returns the journal to write to, and what must be told of each entry (the journal's `onEntry`)
+ * @returns the journal to write to, and the callback for each entry (the journal's `onEntry`)
  */
 export function copyTo(copy: UndoRecords): { onEntry(entry: Entry): void; committing(journal: Journal): Journal } {
   let storing: Promise<void> = Promise.resolve();
   let failure: unknown;
   return {
     onEntry(entry) {
-      // That an injection has come to its end only spares the watchdog a wait: nothing depends on its getting there.
+      // Knowing that an injection finished only saves the watchdog a wait, so it is fine if this entry is lost.
       if (entry.type === 'fault.injected') copy.add(entry).catch(nothing);
       if (!isNeededToUndo(entry)) return;
       storing = storing.then(async () => {
@@ -29,7 +29,7 @@ export function copyTo(copy: UndoRecords): { onEntry(entry: Entry): void; commit
     },
     committing: (journal) => ({
       ...journal,
-      // The journal's own, whatever becomes of them later.
+      // Getters, so that they follow the journal's current values.
       get failed() {
         return journal.failed;
       },

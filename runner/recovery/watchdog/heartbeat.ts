@@ -1,18 +1,17 @@
 import { messageOf, type Clock } from '../../core/index.ts';
 import type { LockStore } from '../lock/record.ts';
 
-/** How often a harness that is listened to renews its lock; after how long without a renewal it is gone. Milliseconds. */
+/** How often a watched harness renews its lock, and how long without a renewal until it counts as gone. Milliseconds. */
 export const heartbeatMs = 1_000;
 const silentMs = 5_000;
 const lookEveryMs = 500;
 
 /**
- * Waits until a harness elsewhere is gone: its lock is still there, and it does not renew it. Measured on this machine's own
- * clock, from the last change that was seen. While the lock can't be read nothing is concluded: then the harness can't renew
- * it either.
+ * Waits until a remote harness is gone: its lock still exists, but is no longer renewed. Measured on this machine's clock, from the last change seen.
+ * Concludes nothing while the lock is unreadable, since the harness can't renew it then either.
  *
  * @param say a line for people
- * @returns `gone`, or `ended` when it has given the lock back, or another holds it
+ * @returns `gone`, or `ended` when it has released the lock, or another holds it
  */
 export async function untilGone(store: LockStore, run: string, clock: Clock, say: (line: string) => void): Promise<'gone' | 'ended'> {
   let renewed = '';

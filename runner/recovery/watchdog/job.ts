@@ -7,27 +7,27 @@ import type { SecretName } from './secret.ts';
 export type JobSettings = NonNullable<NonNullable<Environment['watchdog']>['job']>;
 
 const deadlineMs = 10_000;
-/** How long a Job that has ended is kept for people who look, in seconds. */
+/** How long a finished Job is kept for inspection, in seconds. */
 const keptSeconds = 3_600;
 
-/** By which its pod knows the Job: the cluster writes both into the labels of the pod. */
+/** How the pod identifies its Job: the cluster writes both values into the pod's labels. */
 const jobVariables = [
   { name: 'WATCHDOG_JOB', valueFrom: { fieldRef: { fieldPath: "metadata.labels['job-name']" } } },
   { name: 'WATCHDOG_JOB_UID', valueFrom: { fieldRef: { fieldPath: "metadata.labels['controller-uid']" } } },
 ] as const;
 
-/** The Job whose pod this is; undefined where an older version has made it. */
+/** The Job that this pod belongs to; undefined if an older version created it. */
 export function ownJob(variables: Readonly<Record<string, string | undefined>>): { readonly name: string; readonly uid: string } | undefined {
   const [name, uid] = jobVariables.map((one) => variables[one.name]);
   return name && uid ? { name, uid } : undefined;
 }
 
 /**
- * The Job that runs `firedrill watchdog` in the cluster. Its pod is one that a namespace of the level `restricted` takes.
+ * The Job that runs `firedrill watchdog` in the cluster. Its pod meets the `restricted` Pod Security Standard.
  *
  * @param settings of the environment file
  * @param secret what it shares with the harness
- * @param hit the names of the nodes that the drill is to hit: it goes to another, where there is one
+ * @param hit the names of the nodes that the drill will hit: it avoids them if it can
  * @param called the Job's name; that of the Secret when left out
  */
 export function watchdogJob({ image, serviceAccount }: JobSettings, { namespace, name }: SecretName, annotations: Labels, hit: readonly string[] = [], called = name): object {
@@ -45,7 +45,7 @@ export function watchdogJob({ image, serviceAccount }: JobSettings, { namespace,
           serviceAccountName: serviceAccount,
           restartPolicy: 'OnFailure',
           ...(hit.length === 0 ? {} : { affinity: { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference: { matchFields: elsewhere } }] } } }),
-          // Which user that is, the image says.
+          // The image decides which user.
           securityContext: { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } },
           containers: [
             {

@@ -21,10 +21,10 @@ const secrets: Resource = { base: '/api/v1', name: 'secrets' };
 const sharedSchema = z.object({ name: z.string(), lock: z.object({ lease: z.object({ namespace: z.string(), name: z.string() }) }) });
 
 /**
- * Deletes the Secrets that watchdogs in the cluster have shared with harnesses that are dead: whoever holds the Lease that is named in
- * them knows that. The caller does, and has undone all faults, as the undo records are in there.
+ * Deletes the Secrets that in-cluster watchdogs shared with dead harnesses. The caller holds the Lease named in them, which proves the harnesses
+ * dead, and has undone all faults, since the Secrets hold the undo records.
  *
- * @returns a text where these credentials may not look for them
+ * @returns the reason, if these credentials may not list them
  */
 export async function deleteLeftSecrets(world: World): Promise<readonly LeftSecret[] | string> {
   const { environment } = world;

@@ -2,10 +2,10 @@ import { messageOf, type Inventory, type Node, type Plan } from '../../core/inde
 import type { World } from '../../platform/index.ts';
 
 /**
- * The names of the nodes on which a watchdog would go down with what it has to restore: those that a plan hits, drains, or whose
- * machine it hits. Of a pod that is hit its node stays. Reads the nodes where the drill has not.
+ * The nodes on which a watchdog would go down along with what it has to restore: those that a plan hits or drains, or whose machine it hits. Hitting
+ * a pod leaves its node up. Lists the nodes if the drill hasn't.
  *
- * @param tell what is said when they can't be read: the watchdog may come up anywhere then
+ * @param tell warns if they can't be read: the watchdog may then be scheduled anywhere
  */
 export async function nodesHitBy({ plan, inventory }: { readonly plan: Pick<Plan, 'faults'>; readonly inventory: Inventory }, world: World, tell: (text: string) => void): Promise<string[]> {
   const targets = plan.faults.flatMap((fault) => fault.targets.filter(({ kind }) => kind === 'node' || kind === 'instance'));
@@ -16,7 +16,7 @@ export async function nodesHitBy({ plan, inventory }: { readonly plan: Pick<Plan
     const nodes = inventory.kubernetes?.nodes ?? (await (await world.kubernetes()).nodes());
     return nodes.filter(isHit).map(({ name }) => name);
   } catch (error) {
-    tell(`the watchdog may come up on a machine that is hit, as the nodes of the cluster can't be read: ${messageOf(error)}`);
+    tell(`the watchdog may be scheduled on a machine that is hit, because the cluster's nodes can't be read: ${messageOf(error)}`);
     return [];
   }
 }

@@ -4,31 +4,31 @@ import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { appendHere, messageOf, privateFile, realClock } from '../../core/index.ts';
 
-/** What a harness says to its watchdog: that it lives, again and again, and at last that all is done. */
+/** What a harness sends to its watchdog: regular heartbeats, and finally that everything is done. */
 export const beat = '.';
 export const farewell = 'done';
 const beatEveryMs = 1_000;
 
-/** How many new ones are started in one run: where each of them ends, something is wrong that one more won't fix. */
+/** How many replacements are started in one run: if they all exit, one more won't help. */
 const mostNew = 3;
 
 /** A watchdog that watches this process. */
 export interface Watched {
-  /** Aborted when the watchdog is gone and new ones did not stay either. */
+  /** Aborted when the watchdog is gone and its replacements died too. */
   readonly lost: AbortSignal;
   /** Tells it that nothing is left to do. */
   end(): void;
-  /** Leaves to it what could not be undone: from now on this process counts as gone. */
+  /** Hands over whatever could not be undone: from now on this process counts as gone. */
   leave(): void;
 }
 
 /**
- * Starts a watchdog as a process of its own, which outlives this one: it lives in its own session, and learns by the end
- * of its standard input that this one is gone, however that came. When it dies, a new one takes its place.
+ * Starts a watchdog as a separate process that outlives this one. It runs in its own session, and learns that this process is gone, for whatever
+ * reason, when its standard input closes. If it dies, it is replaced.
  *
- * @param command what becomes the watchdog of a run when the run's folder is added: `firedrill watchdog`, with its platform
- * @param folder the run's; what the watchdog says is in `watchdog.log` there
- * @param note told when the watchdog is gone
+ * @param command the watchdog's command line, to which the run's folder is appended: `firedrill watchdog`, with its platform
+ * @param folder the run's folder; the watchdog logs to `watchdog.log` there
+ * @param note called when the watchdog is gone
  */
 export function startWatchdog([program = '', ...words]: readonly string[], folder: string, note: (text: string) => void): Watched {
   const lost = new AbortController();
@@ -49,11 +49,11 @@ export function startWatchdog([program = '', ...words]: readonly string[], folde
     const gone = (why: string): void => {
       if (isGone || over) return;
       isGone = true;
-      // One that only hears nothing any more would take this process for gone.
+      // A watchdog that has only lost its pipe would assume this process is gone.
       child.kill('SIGKILL');
       replace(why);
     };
-    child.on('error', (error) => gone(error.message)).on('exit', (code, signal) => gone(`it ended with ${code ?? signal}`));
+    child.on('error', (error) => gone(error.message)).on('exit', (code, signal) => gone(`it exited with ${code ?? signal}`));
     pipe = child.stdin as Socket;
     pipe.on('error', (error) => gone(error.message));
     child.unref();
@@ -62,7 +62,7 @@ export function startWatchdog([program = '', ...words]: readonly string[], folde
   const replace = (why: string): void => {
     try {
       if (started <= mostNew) {
-        note(`the watchdog is gone: ${why}; a new one is started`);
+        note(`the watchdog is gone: ${why}; starting a new one`);
         start();
         return;
       }
@@ -70,7 +70,7 @@ export function startWatchdog([program = '', ...words]: readonly string[], folde
       why = messageOf(error);
     }
     stop();
-    lost.abort(new Error(`the watchdog is gone, and no new one stays: ${why}; see ${join(folder, 'watchdog.log')}`));
+    lost.abort(new Error(`the watchdog is gone, and its replacements keep failing: ${why}; see ${join(folder, 'watchdog.log')}`));
   };
   const tick = (): void => {
     if (over) return;

@@ -1,14 +1,14 @@
 import type { Entry, EntryBodies } from '../../journal/index.ts';
 
-/** What of a journal is needed to undo: without its undo record, an intent has nothing to undo. */
+/** Whether an entry is needed for undoing. An intent without an undo record is not. */
 export function isNeededToUndo(entry: Entry): boolean {
   const { type } = entry;
-  // Who goes on telling others has to know what they were told.
+  // Whoever takes over the notifications needs to know what was already sent.
   if (type === 'notification') return entry.about === 'broken';
   return ['run.started', 'fault.amended', 'fault.undone', 'probe.leaves', 'probe.cleaned'].includes(type) || (type === 'fault.intent' && entry.undo !== null);
 }
 
-/** A copy of what a journal holds of undos, kept where a watchdog on another machine can read it. */
+/** A copy of a journal's undo entries, kept where a watchdog on another machine can read it. */
 export interface UndoRecords {
   /** For people: `Secret ops/firedrill-…`. */
   readonly where: string;

@@ -7,7 +7,7 @@ const environmentKey = 'environment.json';
 const runKey = 'run';
 const readyKey = 'ready';
 
-/** What the names of all of them begin with. */
+/** The prefix of all their names. */
 export const secretPrefix = 'firedrill-watchdog-';
 
 export interface SecretName {
@@ -25,15 +25,15 @@ export interface SharedSecret extends UndoRecords {
   create(run: string, environment: object): Promise<void>;
   /** What is in it; undefined when it is gone. */
   read(): Promise<{ readonly run: string; readonly environment: unknown; readonly entries: readonly Entry[]; readonly ready: boolean; readonly sign: string } | undefined>;
-  /** The watchdog says that it watches, again and again, each time by another sign. */
+  /** The watchdog's heartbeat, with a different value each time. */
   markReady(sign: string): Promise<void>;
   /** From now on the cluster deletes it with this Job: nothing is left to undo, and the harness may be dead. */
   goWith(job: { readonly name: string; readonly uid: string }): Promise<void>;
-  /** Of one that is gone already nothing is said. */
+  /** Does nothing if it is already gone. */
   remove(): Promise<void>;
 }
 
-/** The environment in the data of such a Secret, as the API has it; undefined where none can be read. */
+/** The environment in such a Secret's data, as the API returns it; undefined if it can't be read. */
 export function environmentIn({ [environmentKey]: data }: Readonly<Record<string, string>>): unknown {
   try {
     return data === undefined ? undefined : JSON.parse(Buffer.from(data, 'base64').toString('utf8'));
@@ -44,9 +44,9 @@ export function environmentIn({ [environmentKey]: data }: Readonly<Record<string
 }
 
 /**
- * A Secret, as environment files may hold credentials. One key for each entry, so that entries add up by patches alone.
+ * A Secret, because environment files may hold credentials. Each entry has its own key, so that a patch is enough to add one.
  *
- * @param annotations of the object, by which a sweep knows whose it is
+ * @param annotations of the object; they tell a sweep who owns it
  */
 export function sharedSecret({ namespace, name }: SecretName, connection: Pick<KubernetesConnection, 'request'>, annotations: Readonly<Record<string, string>> = {}): SharedSecret {
   const folder = `/api/v1/namespaces/${encodeURIComponent(namespace)}/secrets`;
@@ -61,7 +61,7 @@ export function sharedSecret({ namespace, name }: SecretName, connection: Pick<K
       try {
         await call('create', { method: 'POST', path: folder, body });
       } catch (error) {
-        // The answer to an earlier try was lost.
+        // The response to an earlier attempt was lost.
         if (!isConflict(error)) throw error;
       }
     },

@@ -17,29 +17,29 @@ export interface WatchedJob {
   readonly lost: AbortSignal;
   /** Removes the watchdog: nothing is left to do. */
   end(): Promise<void>;
-  /** Leaves it there, and looks after it no more. */
+  /** Leaves it running, and stops monitoring it. */
   leave(): void;
 }
 
 export interface WatchdogJobOptions {
   readonly world: World;
-  /** The names of the nodes that the drill is to hit. */
+  /** The names of the nodes that the drill will hit. */
   readonly hit: readonly string[];
   /** A line for people, when it is gone or can't be removed. */
   say(line: string): void;
   readonly clock?: Clock;
 }
 
-export const watchdogNeedsLease = 'watchdog.job needs the environment file to name kubernetes, and a Lease as its lock (lock.lease): by that the Job knows that the run lives';
+export const watchdogNeedsLease = 'watchdog.job needs kubernetes and lock.lease in the environment file: the Lease tells the Job that the run is alive';
 
 const comesUpWithinMs = 90_000;
 const lookEveryMs = 500;
-/** How often it is looked whether it still gives signs, and after how long without one it is gone. Kubernetes restarts its pod sooner, where it can. */
+/** How often its heartbeat is checked, and how long without one until it counts as gone. Kubernetes restarts its pod sooner if it can. */
 const hearEveryMs = 5_000;
 const silentMs = 45_000;
 
 /**
- * Starts the watchdog of a run as a Job, and waits until it watches: before that nothing may be broken.
+ * Starts the watchdog of a run as a Job, and waits until it is ready: nothing may be broken before that.
  *
  * @throws ExpectedError when it does not come up
  */
@@ -75,7 +75,7 @@ export async function startWatchdogJob(settings: JobSettings, run: { readonly id
       const now = await shared.read();
       if (now?.ready && now.sign !== before) return;
       if (clock.now() > untilMs) {
-        throw new ExpectedError(`the watchdog has not come up within ${time(comesUpWithinMs)}; ${isFirst ? 'nothing was broken; ' : ''}look at: kubectl -n ${quoted(secret.namespace)} describe pods -l job-name=${job.name}`, exitCodes.inconclusive);
+        throw new ExpectedError(`the watchdog did not come up within ${time(comesUpWithinMs)}; ${isFirst ? 'nothing was broken; ' : ''}look at: kubectl -n ${quoted(secret.namespace)} describe pods -l job-name=${job.name}`, exitCodes.inconclusive);
       }
       await clock.sleep(lookEveryMs);
     }
@@ -88,7 +88,7 @@ export async function startWatchdogJob(settings: JobSettings, run: { readonly id
     throw error;
   }
   const replace = async (): Promise<void> => {
-    say(`the watchdog has given no sign for ${time(silentMs)}; a new one is started`);
+    say(`the watchdog has sent no heartbeat for ${time(silentMs)}; starting a new one`);
     await removeJob(jobs.at(-1)!, connection);
     await comeUp();
   };
@@ -99,7 +99,7 @@ export async function startWatchdogJob(settings: JobSettings, run: { readonly id
 }
 
 /**
- * Replaces a watchdog that gives no signs any more. While the Secret can't be read nothing is concluded.
+ * Replaces a watchdog whose heartbeat has stopped. Concludes nothing while the Secret is unreadable.
  *
  * @throws when it can't be replaced, and the reason of `over`
  */
@@ -115,8 +115,8 @@ async function lookAfter(shared: Pick<SharedSecret, 'read' | 'where'>, { clock, 
       heard = { ...heard, atMs: clock.now() };
       continue;
     }
-    if (sign === undefined) throw new Error(`${shared.where}, from which it would undo, was deleted`);
-    // An image of an older version gives this one sign and no other.
+    if (sign === undefined) throw new Error(`${shared.where}, which held its undo records, was deleted`);
+    // Older images only ever send this one value.
     if (sign !== heard.sign || sign === 'yes') heard = { sign, atMs: clock.now() };
     if (clock.now() - heard.atMs < silentMs) continue;
     await replace();
@@ -124,7 +124,10 @@ async function lookAfter(shared: Pick<SharedSecret, 'read' | 'where'>, { clock, 
   }
 }
 
-/** The environment as a pod sees it: its own service account, no files, programs and profile of this machine. No undo asks monitoring or a service, and faults whose undo asks etcd are refused there. */
+/**
+ * The environment as a pod sees it: its own service account, and none of this machine's files, programs or profile. No undo queries monitoring or a service, and faults whose undo
+ * needs etcd are refused there.
+ */
 function environmentInside({ aws, kubernetes, etcd: _etcd, prometheus: _prometheus, datadog: _datadog, enter: _enter, dns: _dns, traffic: _traffic, commands: _commands, notify, ...rest }: Environment): object {
   const { profile: _profile, ...ownAws } = aws ?? {};
   return {
@@ -135,7 +138,7 @@ function environmentInside({ aws, kubernetes, etcd: _etcd, prometheus: _promethe
   };
 }
 
-/** An image of another version may know other occasions: who is told of all there are here is told of all there are there. */
+/** An image of another version may know other occasions: a receiver subscribed to all of them here gets all of them there. */
 function withoutDefaults(receivers: NotifySettings['webhooks'] | NotifySettings['slack']): object {
   return Object.fromEntries(Object.entries(receivers).map(([name, { on, ...rest }]) => [name, on.length === occasions.length ? rest : { ...rest, on }]));
 }

@@ -2,7 +2,7 @@ import type { Clock } from '../../core/index.ts';
 
 const pause = { firstMs: 1_000, longestMs: 60_000 };
 
-/** Tries again and again until it is done, however long that takes: the pauses grow up to a minute. */
+/** Retries until it is done, however long that takes; the pauses grow to a minute. */
 export async function untilDone(clock: Clock, attempt: () => Promise<boolean>): Promise<void> {
   let pauseMs = pause.firstMs;
   while (!(await attempt())) {

@@ -2,11 +2,11 @@ import { ExpectedError, type Clock } from '../../core/index.ts';
 import type { LeftRun } from '../recover.ts';
 import { beat, farewell } from './process.ts';
 
-/** A harness that says nothing for this long hangs: what is overdue then is not undone by it any more. Milliseconds. */
+/** A harness that is silent for this long has hung, and won't undo overdue faults. Milliseconds. */
 const silentMs = 5_000;
 const lookEveryMs = 1_000;
 
-/** What a watchdog hears of its harness. */
+/** What a watchdog hears from its harness. */
 export class Hearing {
   readonly ended: Promise<'farewell' | 'gone'>;
   readonly #clock: Clock;
@@ -36,7 +36,7 @@ export class Hearing {
     this.#end(this.#said === farewell ? 'farewell' : 'gone');
   }
 
-  /** For how long it has said nothing, in milliseconds. What the watchdog slept or stood still itself does not count: neither could speak. */
+  /** How long it has been silent, in milliseconds. Time during which the watchdog itself was suspended doesn't count: so was the harness. */
   look(): number {
     const nowMs = this.#clock.now();
     this.#silentForMs += Math.min(nowMs - this.#lookedMs, 2 * lookEveryMs);
@@ -44,7 +44,7 @@ export class Hearing {
     return this.#silentForMs;
   }
 
-  /** The clock on the wall as it was when the harness last spoke, gone on since. */
+  /** The wall clock at the harness's last heartbeat, plus the time elapsed since. */
   wallMs(): number {
     return this.#heard.wallMs + this.#clock.now() - this.#heard.atMs;
   }
@@ -53,16 +53,16 @@ export class Hearing {
 export interface WatchOverInput {
   readonly hearing: Hearing;
   readonly clock: Clock;
-  /** What the run's journal says that it has left. @throws ExpectedError while there is nothing to read */
+  /** What the run's journal says it left behind. @throws ExpectedError while there is nothing to read */
   left(): Promise<LeftRun>;
-  /** The harness hangs while a fault is overdue: it has to be ended. */
+  /** Kills the harness, which has hung while a fault is overdue. */
   kill(silentForMs: number): void;
 }
 
 /**
- * Watches over a harness until it is gone, and ends one that hangs while a fault is overdue.
+ * Watches a harness until it is gone, and kills it if it hangs while a fault is overdue.
  *
- * @returns `farewell` when nothing is left to do; `gone` when what it has left has to be undone at once, as nobody watches its stop conditions any more
+ * @returns `farewell` if nothing is left to do; `gone` if its faults must be undone at once, since nobody is watching its stop conditions
  */
 export async function watchOver({ hearing, clock, left, kill }: WatchOverInput): Promise<'farewell' | 'gone'> {
   for (;;) {
@@ -73,7 +73,7 @@ export async function watchOver({ hearing, clock, left, kill }: WatchOverInput):
   }
 }
 
-/** @param wallMs what the clock on the wall says, had nobody set it since the journal's last entry */
+/** @param wallMs the wall clock, ignoring any adjustment since the journal's last entry */
 async function isOverdue(left: WatchOverInput['left'], wallMs: number): Promise<boolean> {
   try {
     const { open, last } = await left();

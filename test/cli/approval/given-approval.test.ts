@@ -82,8 +82,8 @@ describe('an approval that a run is given', () => {
     it('counts for every plan of it, where the environment takes that, and for as many days', async () => {
       const text = approvalText({ ...words, approves: ofDrill(sampleEnvironment()) });
       assert.equal(await refusals(text, days, 29 * 24), '');
-      assert.match(await refusals(text, days, 31 * 24), /holds for 30 days/);
-      assert.match(await refusals(text, true), /is one of the drill, and environment staging takes those of plans only \(requireApproval\.drillDays\)/);
+      assert.match(await refusals(text, days, 31 * 24), /is only valid for 30 days/);
+      assert.match(await refusals(text, true), /is for the whole drill, but environment staging only accepts approvals of plans \(requireApproval\.drillDays\)/);
     });
 
     it('is found where approvals are kept, without a plan', async () => {
@@ -99,20 +99,20 @@ describe('an approval that a run is given', () => {
       assert.equal(ofDrill(environment, { title: 'Another', why: 'another' }), hash);
       assert.notEqual(ofDrill(environment, { limits: { ...scenario.limits, instances: 99 } }), hash);
       assert.notEqual(ofDrill(sampleEnvironment({ name: 'production' })), hash);
-      assert.match(await refusals(approvalText({ ...words, approves: ofDrill(environment, { faults: [] }) }), days), /^the approval by second@ops-2 is for \S+, and this is plan /);
+      assert.match(await refusals(approvalText({ ...words, approves: ofDrill(environment, { faults: [] }) }), days), /^the approval by second@ops-2 is for \S+, but this is plan /);
     });
   });
 
   const refused: [what: string, text: () => Promise<string>, rule: () => unknown, says: RegExp, hours?: number][] = [
-    ['that nobody has signed, where a signature is demanded', async () => approvalText(words), () => ({ signers }), /^the approval by second@ops-2 is not signed, and environment staging demands a signature/],
+    ['that nobody has signed, where a signature is demanded', async () => approvalText(words), () => ({ signers }), /^the approval by second@ops-2 is not signed, but environment staging requires a signature/],
     ['that was changed after it was signed', async () => (await signed()).replace('staging', 'production'), () => ({ signers }), /can't be trusted: its signature is not one of this text/],
     ['by a key that is not allowed', async () => signed(makeKey(join(folder, 'elsewhere'), 'third')), () => ({ signers }), /can't be trusted: .*signers doesn't allow key SHA256:/],
     ['by a key that is allowed for git alone', async () => signed(), () => ({ signers: allowSigners(join(folder, 'git'), `second@example.com namespaces="git" ${second.publicKey}`) }), /can't be trusted: .*git doesn't allow key SHA256:/],
     ['by a key whose time is over', async () => signed(), () => ({ signers: allowSigners(join(folder, 'old'), `second@example.com valid-before="20200101" ${second.publicKey}`) }), /can't be trusted: .*old doesn't allow key SHA256:/],
     ['by the user who runs the drill', async () => approvalText({ ...words, by: userAtHost() }), () => true, /^whoever runs a drill can't approve it, and .* has approved it/],
-    ['of another plan', async () => approvalText({ ...words, approves: 'plan 8-0123456789abcdef' }), () => true, /^the approval by second@ops-2 is for 8-0123456789abcdef, and this is plan 7-0123456789abcdef/],
-    ['that is older than a day', async () => approvalText(words), () => true, /holds for 24 h/, 24.1],
-    ['that is older than the environment allows', async () => approvalText(words), () => ({ validHours: 2 }), /holds for 2 h/, 2.1],
+    ['of another plan', async () => approvalText({ ...words, approves: 'plan 8-0123456789abcdef' }), () => true, /^the approval by second@ops-2 is for 8-0123456789abcdef, but this is plan 7-0123456789abcdef/],
+    ['that is older than a day', async () => approvalText(words), () => true, /is only valid for 24 h/, 24.1],
+    ['that is older than the environment allows', async () => approvalText(words), () => ({ validHours: 2 }), /is only valid for 2 h/, 2.1],
     ['that is still to come', async () => approvalText(words), () => true, /is in the future: the clock of one/, -1],
   ];
   for (const [what, text, rule, says, hours] of refused) {

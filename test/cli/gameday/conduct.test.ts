@@ -233,7 +233,7 @@ describe('a game day', () => {
       const judged = await day.lead();
       assert.deepEqual(day.done, ['look one', 'look two', 'run two as hash-of-two']);
       assert.equal(judged.exitCode, 3);
-      assert.match(judged.drills[0]!.why, /this may take until fri 2026-01-02 16:05 in Europe\/London, and the hours in which drills may run/);
+      assert.match(judged.drills[0]!.why, /this may take until fri 2026-01-02 16:05 in Europe\/London, but the hours in which drills may run/);
     });
 
     it('begins none when the question was talked over for too long', async () => {

@@ -53,7 +53,7 @@ describe('an environment file', () => {
   it('names who may approve by a file beside it, which no variable can change', async () => {
     const { requireApproval } = await parse(`${good}requireApproval: { signers: allowed_signers }\n`, {}, '/etc/firedrill/staging.yaml');
     assert.deepEqual(requireApproval, { signers: '/etc/firedrill/allowed_signers', validHours: 24 });
-    await assert.rejects(parse(`${good}requireApproval: { signers: '\${env:SIGNERS}' }\n`, { SIGNERS: 'x' }), refused(/requireApproval\.signers is \$\{env:SIGNERS\}; write it out/));
+    await assert.rejects(parse(`${good}requireApproval: { signers: '\${env:SIGNERS}' }\n`, { SIGNERS: 'x' }), refused(/requireApproval\.signers is \$\{env:SIGNERS\}; give a literal value/));
   });
 
   const wrong: [name: string, text: string, says: RegExp][] = [
@@ -63,11 +63,11 @@ describe('an environment file', () => {
     ['a short account', good.replace('123456789012', '1234'), /aws\.accountId is "1234"; give the twelve digits/],
     ['a wrong cluster id', good.replace('cafe01', 'xyz'), /^staging\.yaml:5:\d+ etcd\.clusterId is "xyz"; give the id that etcdctl prints/],
     ['an endpoint that is none', good.replace('https://peer-1.example.com:2379', 'peer-1'), /^staging\.yaml:4:\d+ etcd\.endpoints\[0\] is "peer-1"/],
-    ['an endpoint with a scheme that is not spoken', good.replace('https://', 'unix://'), /^staging\.yaml:4:\d+ etcd\.endpoints\[0\] is "unix:.*give http:\/\/, https:\/\/, or the address alone/],
+    ['an endpoint with a scheme that is not spoken', good.replace('https://', 'unix://'), /^staging\.yaml:4:\d+ etcd\.endpoints\[0\] is "unix:.*give http:\/\/, https:\/\/, or just the address/],
     ['an endpoint without a port', good.replace('https://peer-1.example.com:2379', 'peer-1.example.com'), /etcd\.endpoints\[0\] is "peer-1\.example\.com"; give host and port/],
     ['a cluster id that is a number', good.replace('cafe01', '14841639068965178418'), /etcd\.clusterId is .*give a string: put it in quotes/],
     ['a missing name', good.replace('name: staging\n', ''), /^staging\.yaml:1:1 name is missing/],
-    ['a user in an address', good.replace('https://peer', 'https://root:canary@peer'), /^staging\.yaml:4:\d+ etcd\.endpoints\[0\] has a user or a password in it/],
+    ['a user in an address', good.replace('https://peer', 'https://root:canary@peer'), /^staging\.yaml:4:\d+ etcd\.endpoints\[0\] contains a user or a password/],
     ['nothing in it', '', /^staging\.yaml:1:1 the file is empty; give an environment/],
     ['a wall with nothing behind it', `${good}walls: { vault: { from: { role: web }, ports: 22 } }\n`, /walls\.vault .*give to, such as \{ role: vault \}, or hosts/],
     ['no mapping', '- a\n', /^staging\.yaml:1:1 the environment is not a mapping/],
@@ -120,7 +120,7 @@ describe('an environment file', () => {
       b: { folder: join(homedir(), 'b'), run: ['/bin/b'], timeout: 60_000 },
     });
     await assert.rejects(parse("name: x\ncommands: { a: { run: [sh, -c, 'reboot $names'] } }\n"), refused(/commands\.a\.run\[2\] is "reboot \$names"; give \$names or \$ids as an argument of its own/));
-    await assert.rejects(parse('name: x\ncommands: { a: { run: [a, $ids], hits: { role: etcd } } }\n'), refused(/commands\.a\.hits .*leave hits out/));
+    await assert.rejects(parse('name: x\ncommands: { a: { run: [a, $ids], hits: { role: etcd } } }\n'), refused(/commands\.a\.hits .*remove hits/));
   });
 
   it('is written down without its secrets', async () => {
@@ -174,24 +174,24 @@ describe('a value of an environment file that comes from elsewhere', () => {
   });
 
   const wrong: [name: string, text: string, says: RegExp][] = [
-    ['a variable that is not set', withEtcd('password: ${env:NOT_SET}'), /staging\.yaml:6:13 etcd\.password is \$\{env:NOT_SET\}, and the variable NOT_SET is not set; set it, or write another$/],
+    ['a variable that is not set', withEtcd('password: ${env:NOT_SET}'), /staging\.yaml:6:13 etcd\.password is \$\{env:NOT_SET\}, but the variable NOT_SET is not set; set it, or use another$/],
     ['a variable that every object has', withEtcd('password: ${env:constructor}'), /the variable constructor is not set/],
     ['an empty variable', withEtcd('password: ${env:EMPTY}'), /the variable EMPTY is empty$/],
     ['a short secret', withEtcd('password: ${env:SHORT}'), /staging\.yaml:6:13 etcd\.password has fewer than 4 characters: so short a secret can't be kept out/],
     ['a short secret that is written out', withEtcd('password: abc'), /etcd\.password has fewer than 4 characters/],
     ['a secret that is one of our own words', withEtcd('password: ${env:WORD}'), /etcd\.password is one of firedrill's own words/],
-    ['a secret that is a part of a name', withEtcd('password: stag'), /^[^:]*:1:7 name has one of this file's secrets in it/],
-    ['a name that hangs on the shell', good.replace('name: staging', "name: '${env:CANARY}'"), /staging\.yaml:1:7 name is \$\{env:CANARY\}; write it out: what says which platform this is must not change/],
-    ['an account that hangs on the shell', good.replace("'123456789012'", "'${env:CANARY}'"), /staging\.yaml:2:\d+ aws\.accountId is \$\{env:CANARY\}; write it out/],
-    ['an address that comes from a file', good.replace('https://peer-1.example.com:2379', '${file:empty}'), /etcd\.endpoints\[0\] is \$\{file:empty\}; write it out/],
+    ['a secret that is a part of a name', withEtcd('password: stag'), /^[^:]*:1:7 name contains one of this file's secrets/],
+    ['a name that hangs on the shell', good.replace('name: staging', "name: '${env:CANARY}'"), /staging\.yaml:1:7 name is \$\{env:CANARY\}; give a literal value: the identity of the platform must not depend/],
+    ['an account that hangs on the shell', good.replace("'123456789012'", "'${env:CANARY}'"), /staging\.yaml:2:\d+ aws\.accountId is \$\{env:CANARY\}; give a literal value/],
+    ['an address that comes from a file', good.replace('https://peer-1.example.com:2379', '${file:empty}'), /etcd\.endpoints\[0\] is \$\{file:empty\}; give a literal value/],
     ['a token with a space', `${good}prometheus: { url: "http://p:9090", token: "Bearer canary" }\n`, /prometheus\.token is a string that is not shown; give a bearer token: letters, digits and/],
     ['a short secret of a webhook', `${good}notify: { webhooks: { ops: { url: 'https://x.example.com/', secret: canary } } }\n`, /notify\.webhooks\.ops\.secret is a string that is not shown; give at least 16 characters/],
-    ['a receiver that comes from a variable', `${good}notify: { slack: { room: { url: '${'$'}{env:CANARY}' } } }\n`, /notify\.slack\.room\.url is \$\{env:CANARY\}; write it out/],
-    ['a password in the address of a receiver', `${good}notify: { webhooks: { ops: { url: 'https://u:canary@x.example.com/', secret: '${'$'}{env:LONG}' } } }\n`, /notify\.webhooks\.ops\.url has a user or a password in it; give the address alone/],
+    ['a receiver that comes from a variable', `${good}notify: { slack: { room: { url: '${'$'}{env:CANARY}' } } }\n`, /notify\.slack\.room\.url is \$\{env:CANARY\}; give a literal value/],
+    ['a password in the address of a receiver', `${good}notify: { webhooks: { ops: { url: 'https://u:canary@x.example.com/', secret: '${'$'}{env:LONG}' } } }\n`, /notify\.webhooks\.ops\.url contains a user or a password; give only the address/],
     ['a token that leads elsewhere', `${good}notify: { slack: { room: { url: 'https://x.example.com/', token: ../canary } } }\n`, /notify\.slack\.room\.token is a string that is not shown; give the last part/],
-    ['half a reference', withEtcd('password: ${env:A}b'), /etcd\.password begins with \$\{; give \$\{env:NAME\} or \$\{file:path\}, which stand alone/],
+    ['half a reference', withEtcd('password: ${env:A}b'), /etcd\.password begins with \$\{; give \$\{env:NAME\} or \$\{file:path\} as the whole value/],
     ['a reference to something else', withEtcd('password: ${sh:id}'), /etcd\.password begins with \$\{; give/],
-    ['a file that is not there', withEtcd('password: ${file:nothing}'), /etcd\.password is \$\{file:nothing\}, and that file can't be read: ENOENT: no such file$/],
+    ['a file that is not there', withEtcd('password: ${file:nothing}'), /etcd\.password is \$\{file:nothing\}, but that file can't be read: ENOENT: no such file$/],
     ['an empty file', withEtcd('password: ${file:empty}'), /that file is empty$/],
     ['a large file', withEtcd('password: ${file:large}'), /that file has more than 65536 bytes/],
     ['a file that is not a text', withEtcd('password: ${file:binary}'), /that file is not UTF-8 text; save it as UTF-8$/],

@@ -103,6 +103,6 @@ describe('a rolling fault', () => {
       return refusalsFor({ scenario, environment: world.environment, inventory, before: inventory, faults: [fault], hit: [], identity });
     };
     assert.deepEqual(await refusals(null), []);
-    assert.match((await refusals({ a: 1 })).join(), /rolling goes only with kinds that are not undone/);
+    assert.match((await refusals({ a: 1 })).join(), /rolling only works with kinds that have no undo/);
   });
 });

@@ -245,7 +245,7 @@ describe('a run', () => {
       },
     );
     assert.equal(outcome, 'failed');
-    assert.match(of('run.ended')[0]!.reason, /^refused: fault later: this may take until fri 2026-01-02 03:08 in UTC, and the hours .* end fri 2026-01-02 03:08/);
+    assert.match(of('run.ended')[0]!.reason, /^refused: fault later: this may take until fri 2026-01-02 03:08 in UTC, but the hours .* end fri 2026-01-02 03:08/);
     assert.deepEqual(service.log, ['inject f', 'undo f', 'close']);
     assert.ok(of('fault.undone').every(({ fault, verified }) => fault === 'f' && verified));
     assert.equal(service.broken.size, 0);

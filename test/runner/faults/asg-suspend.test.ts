@@ -18,7 +18,7 @@ describe('asg-suspend', () => {
     one.aws.meddle = (what) => (what === 'ResumeProcesses peer-3' ? Object.assign(new Error('no'), { name: 'AccessDenied' }) : undefined);
     await assert.rejects(one.inject(plan), { exitCode: 3, message: 'refused: its undo needs autoscaling:ResumeProcesses for peer-3, which these credentials may not do; grant it, see firedrill permissions' });
     assert.deepEqual(one.aws.changes, ['ResumeProcesses peer-2', 'ResumeProcesses peer-3']);
-    assert.equal(await one.undo(plan), 'nothing to undo: it had not begun to change anything');
+    assert.equal(await one.undo(plan), 'nothing to undo: nothing had been changed yet');
   });
 
   it('leaves what somebody else has resumed', async () => {

@@ -63,12 +63,12 @@ describe('deployment-scale', () => {
     const plan = await one.plan({ select: web });
     await one.inject(plan);
     one.aws.kubernetes.get('deployments', 'web').metadata.annotations = {};
-    assert.match((await one.plan({ select: web, to: 1 })).objections[0]!, /has the label firedrill\.dev\/hit of a run that changed it/);
+    assert.match((await one.plan({ select: web, to: 1 })).objections[0]!, /has the label firedrill\.dev\/hit from a run that changed it/);
     assert.equal(await one.undo(plan), 'deployment/web has 6 replicas again');
     const another = underTest(deploymentScale);
     await another.inject(await another.plan({ select: web }));
     Object.assign(another.aws.kubernetes.get('deployments', 'web').metadata, { annotations: {}, labels: {} });
-    await assert.rejects(another.undo(plan), /deployment web is as the fault left it, and does not carry our tags any more/);
+    await assert.rejects(another.undo(plan), /deployment web is still as the fault left it, but somebody has removed its ownership tags/);
   });
 
   it('leaves out what has this count already, and refuses where that is all: nothing would change', async () => {

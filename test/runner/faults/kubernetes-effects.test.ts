@@ -266,7 +266,7 @@ describe('a pod that had gone before it was hit', () => {
       assert.deepEqual(one.spared, ['uid-pods-agent-1']);
       one.aws.kubernetes.objects.delete('pods shop/agent-2');
       await one.undo(plan);
-      assert.deepEqual(one.missed, ['pod agent-2 is not there any more']);
+      assert.deepEqual(one.missed, ['pod agent-2 no longer exists']);
     });
   }
 });

@@ -37,20 +37,20 @@ describe('the hours in which drills may run', () => {
   }
 
   const closed: [what: string, overrides: object, at: string, says: RegExp, takesMinutes?: number][] = [
-    ['before', { windows: [office] }, '2026-11-27T07:59Z', /^it is fri 2026-11-27 08:59 in Europe\/Berlin, and drills may run mon tue wed thu fri 09:00-17:00; run it then$/],
+    ['before', { windows: [office] }, '2026-11-27T07:59Z', /^it is fri 2026-11-27 08:59 in Europe\/Berlin, but drills may only run mon tue wed thu fri 09:00-17:00; run it then$/],
     ['after', { windows: [office] }, '2026-11-27T16:00Z', /^it is fri 2026-11-27 17:00/],
     ['on another day', { windows: [office] }, '2026-11-28T11:00Z', /^it is sat 2026-11-28 12:00/],
     ['in summer, when it would be open in winter', { windows: [office] }, '2026-07-01T15:30Z', /^it is wed 2026-07-01 17:30/],
-    ['when the recovery would end after them', { windows: [office] }, '2026-11-27T15:51Z', /^this may take until fri 2026-11-27 17:01 in Europe\/Berlin, and the hours in which drills may run \(.* 09:00-17:00\) end fri 2026-11-27 17:00; start it earlier, or shorten recovery\.timeout$/],
+    ['when the recovery would end after them', { windows: [office] }, '2026-11-27T15:51Z', /^this may take until fri 2026-11-27 17:01 in Europe\/Berlin, but the hours in which drills may run \(.* 09:00-17:00\) end fri 2026-11-27 17:00; start it earlier, or shorten recovery\.timeout$/],
     ['when they would close in between', { windows: [{ from: '08:00', to: '12:00' }, { from: '12:05', to: '16:00' }] }, '2026-11-27T10:55Z', /end fri 2026-11-27 12:00/, 60],
-    ['in the night before the night', { windows: [night] }, '2026-11-27T02:00Z', /drills may run fri 22:00-04:00/],
+    ['in the night before the night', { windows: [night] }, '2026-11-27T02:00Z', /drills may only run fri 22:00-04:00/],
     ['at the end of the night', { windows: [night] }, '2026-11-28T03:00Z', /^it is sat 2026-11-28 04:00/],
     ['in an hour that is left out', { windows: [{ from: '02:00', to: '03:00' }] }, '2026-03-29T01:00Z', /^it is sun 2026-03-29 03:00/],
     ['after the hour that came twice', { windows: [{ from: '02:00', to: '03:00' }] }, '2026-10-25T00:00Z', /end sun 2026-10-25 03:00/, 121],
     ['on a day of a blackout', { windows: [wholeDay], blackouts: [{ from: '2026-11-27', to: '2026-11-27', why: 'sale' }] }, '2026-11-27T22:59Z', /^it is fri 2026-11-27 23:59 in Europe\/Berlin, within the blackout from 2026-11-27 to 2026-11-27 \(sale\); run it when that is over$/, 1],
     ['when the recovery would reach a blackout', { blackouts: [{ from: '2026-11-28', to: '2026-11-29', why: 'sale' }] }, '2026-11-27T22:51Z', /^this may take until sat 2026-11-28 00:01 in Europe\/Berlin, into the blackout from 2026-11-28/],
     ['when a short blackout would come and go meanwhile', { blackouts: [{ from: '2026-11-27T12:00', to: '2026-11-27T12:01', why: 'cut-off' }] }, '2026-11-27T10:00Z', /into the blackout from 2026-11-27T12:00 to 2026-11-27T12:01 \(cut-off\)/, 600],
-    ['when the drill may take more than a week', { windows: [wholeDay] }, '2026-11-27T11:00Z', /^this may take 8d, and windows and blackouts are held for at most 7d; shorten/, 8 * 24 * 60],
+    ['when the drill may take more than a week', { windows: [wholeDay] }, '2026-11-27T11:00Z', /^this may take 8d, but windows and blackouts can only be checked for up to 7d; shorten/, 8 * 24 * 60],
     ['when nobody knows what time it is', { windows: [wholeDay] }, 'soon', /could not be worked out/],
     ['when nobody knows how long it takes', { windows: [wholeDay] }, '2026-11-27T11:00Z', /could not be worked out/, Number.NaN],
   ];
@@ -77,7 +77,7 @@ describe('the hours in which drills may run', () => {
   });
 
   const wrong: [lines: string, says: RegExp][] = [
-    ['windows: [{ from: "09:00", to: "17:00" }]', /x\.yaml:.* timeZone is missing; windows and blackouts are told in it: .*Europe\/Berlin/],
+    ['windows: [{ from: "09:00", to: "17:00" }]', /x\.yaml:.* timeZone is missing; windows and blackouts need it: .*Europe\/Berlin/],
     ['blackouts: [{ from: 2026-12-24, to: 2026-12-26, why: holidays }]', /timeZone is missing/],
     ['timeZone: Europe/Atlantis', /timeZone is "Europe\/Atlantis"; give the name of a time zone/],
     ['timeZone: UTC+1', /timeZone is "UTC\+1"; give the name .* or an offset such as \+01:00/],

@@ -43,7 +43,7 @@ describe('a drill with credentials that end before it could be over', () => {
   const none = { refused: '', warned: '' };
 
   it('is refused for a token and a certificate that are written out in the kubeconfig', async () => {
-    assert.match((await said({ user: { token: tokenUntil(endsMs / 1_000) } })).refused, /^the token of context c in \S+ ends at .* UTC, and this may take until .* UTC: renew it, or shorten recovery.timeout$/);
+    assert.match((await said({ user: { token: tokenUntil(endsMs / 1_000) } })).refused, /^the token of context c in \S+ expires at .* UTC, and this may take until .* UTC: renew it, or shorten recovery.timeout$/);
     assert.match((await said({ user: data })).refused, /^the client certificate of context c in /);
     assert.deepEqual(await said({ user: data }, 31), none);
   });
@@ -51,7 +51,7 @@ describe('a drill with credentials that end before it could be over', () => {
   it('is refused for a certificate in a file that nobody has renewed in time, that of etcd as well', async () => {
     const user = { 'client-certificate': files.cert, 'client-key': files.key };
     assert.match((await said({ user })).refused, /^the client certificate of context c in /);
-    assert.match((await said({ tls: files })).refused, /^the client certificate for etcd in \S+cert\.pem ends at /);
+    assert.match((await said({ tls: files })).refused, /^the client certificate for etcd in \S+cert\.pem expires at /);
   });
 
   it('may begin where others renew them, or nobody says when they end', async () => {

@@ -51,7 +51,7 @@ const layouts: Readonly<Record<string, Layout>> = {
     environment: environmentSchema.parse({ ...given, aws, etcd, reach: { ssm: {} } }),
     inventory: { ...fake(), kubernetes: undefined },
     fitting: ['etcd-leader-paused', 'zone-partition', 'etcd-member-loss', 'etcd-zone-plus-one', 'etcd-quorum-loss'],
-    reasons: { 'pod-kill': 'no Kubernetes', 'poison-event': 'no event log (events), no Kubernetes', 'etcd-power-cut': 'no commands of yours in the environment file (commands)' },
+    reasons: { 'pod-kill': 'no Kubernetes', 'poison-event': 'no event log (events), no Kubernetes', 'etcd-power-cut': 'no commands in the environment file (commands)' },
   },
   'three members on AWS in three zones': {
     environment: environmentSchema.parse({ ...given, aws, etcd, reach: { ssm: {} } }),
@@ -69,7 +69,7 @@ const layouts: Readonly<Record<string, Layout>> = {
     environment: environmentSchema.parse({ name: 'here', aws }),
     inventory: { ...fake(), instances: fake().instances.map((instance) => ({ ...instance, roles: [] })), groups: fake().groups.map((group) => ({ ...group, roles: [] })), machines: undefined, etcd: undefined, kubernetes: undefined },
     fitting: ['instance-loss'],
-    reasons: { 'etcd-member-loss': 'no etcd', 'walled-machine-loss': 'no way onto machines (reach)' },
+    reasons: { 'etcd-member-loss': 'no etcd', 'walled-machine-loss': 'no access to machines (reach)' },
   },
   'Kubernetes with ordinary Deployments, and no AWS': {
     environment: environmentSchema.parse({ name: 'here', kubernetes: { kubeconfig: '/etc/kubeconfig', context: 'staging' } }),

@@ -40,7 +40,7 @@ describe('guard, of Kubernetes', () => {
 
   it('refuses every replica of a workload, unless the drill says so', () => {
     const [refusal] = refusals(web(1, 2, 3, 4, 5, 6));
-    assert.match(refusal!, /^6 of 6 pods of deployment\/web in shop would be down \(0 not ready now \+ 6 to be taken\), and none would stay; .*limits\.podsOfWorkload: all/);
+    assert.match(refusal!, /^6 of 6 pods of deployment\/web in shop would be down \(0 not ready now \+ 6 to be taken\), leaving none; .*limits\.podsOfWorkload: all/);
     assert.deepEqual(refusals(web(1, 2, 3, 4, 5, 6), { limits: { podsOfWorkload: 'all' } }), []);
   });
 
@@ -78,7 +78,7 @@ describe('guard, of Kubernetes', () => {
 
   it('refuses namespaces that the environment does not allow, unless the drill names them', () => {
     const environment = { kubernetes: { ...kubernetes, namespaces: ['bank'] } };
-    assert.match(refusals(web(1, 2), { environment })[0]!, /^fault f would hit web-1, web-2 in shop, and environment staging allows bank; .*limits\.namespaces/);
+    assert.match(refusals(web(1, 2), { environment })[0]!, /^fault f would hit web-1, web-2 in shop, but environment staging allows bank; .*limits\.namespaces/);
     assert.deepEqual(refusals(web(1, 2), { environment, limits: { namespaces: ['shop'] } }), []);
   });
 
@@ -94,11 +94,11 @@ describe('guard, of Kubernetes', () => {
 
   it('refuses what the cluster does not tell of, and all while it was not looked at', () => {
     const seen = aws.inventory().kubernetes;
-    assert.match(refusals(web(1), { cluster: { ...seen, pods: [] } }).join('\n'), /fault f would hit web-1, of which Kubernetes does not tell enough; look again/);
-    assert.match(refusals(web(1), { cluster: { ...seen, namespaces: [] } }).join('\n'), /fault f would hit pods in shop, a namespace that Kubernetes does not tell of/);
-    assert.match(refusals([workloadTarget(seen.workloads[0]!, 1)], { cluster: { ...seen, workloads: [] } }).join('\n'), /fault f would hit web, of which Kubernetes/);
-    assert.match(refusals(web(1), { cluster: { ...seen, workloads: [] } }).join('\n'), /fault f would hit web-1, of which Kubernetes/);
-    assert.match(refusals([nodeTarget(seen.nodes[0]!)], { unseen: true }).join('\n'), /fault f would hit node-1, of which Kubernetes/);
+    assert.match(refusals(web(1), { cluster: { ...seen, pods: [] } }).join('\n'), /fault f would hit web-1, about which Kubernetes reports too little; look again/);
+    assert.match(refusals(web(1), { cluster: { ...seen, namespaces: [] } }).join('\n'), /fault f would hit pods in shop, a namespace that Kubernetes does not list/);
+    assert.match(refusals([workloadTarget(seen.workloads[0]!, 1)], { cluster: { ...seen, workloads: [] } }).join('\n'), /fault f would hit web, about which Kubernetes/);
+    assert.match(refusals(web(1), { cluster: { ...seen, workloads: [] } }).join('\n'), /fault f would hit web-1, about which Kubernetes/);
+    assert.match(refusals([nodeTarget(seen.nodes[0]!)], { unseen: true }).join('\n'), /fault f would hit node-1, about which Kubernetes/);
   });
 
   it('counts pods and nodes', () => {

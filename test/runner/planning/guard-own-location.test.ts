@@ -51,8 +51,8 @@ describe('guard, of a harness that is a pod', () => {
     { name: 'the machine that its node is, when the cluster cannot be asked any more', given: { hits: machines(1), kind: 'instance-terminate', inventory: blind }, says: /^fault f would hit node node-1, on which firedrill itself runs/ },
     { name: 'every machine of its zone', given: { hits: machines(1, 2, 3), kind: 'instance-terminate' }, says: /^fault f would hit zone eu-west-1a, in which firedrill itself runs; choose another zone/ },
     { name: 'a zone fault in its zone, whichever machines it names', given: { hits: machines(2), kind: 'zone-partition' }, says: /^fault f would hit zone eu-west-1a, in which firedrill itself runs/ },
-    { name: 'anything, when it is not told where it stands', given: { hits: pods('web-2'), place: {} }, says: /^firedrill runs in the cluster that it breaks, and is not told where: give it POD_NAME, POD_NAMESPACE and NODE_NAME/ },
-    { name: 'anything, when its node is none of the cluster', given: { hits: pods('web-2'), place: { ...here, node: 'other' } }, says: /^firedrill runs in the cluster that it breaks, and its node other is none of it/ },
+    { name: 'anything, when it is not told where it stands', given: { hits: pods('web-2'), place: {} }, says: /^firedrill runs in the cluster that it breaks, but does not know where: give it POD_NAME, POD_NAMESPACE and NODE_NAME/ },
+    { name: 'anything, when its node is none of the cluster', given: { hits: pods('web-2'), place: { ...here, node: 'other' } }, says: /^firedrill runs in the cluster that it breaks, but its node other is not in that cluster/ },
     { name: 'its node by a kubeconfig, from a pod of the same cluster', given: { hits: nodes('node-1'), kind: 'node-drain', kubernetes: { kubeconfig: '/k', context: 'c', clusterUid: 'cluster-1' } }, says: /^fault f would hit node node-1/ },
     { name: 'its machine by the name that AWS gives it, where the environment names no cluster', given: { hits: machines(4), kind: 'instance-terminate', kubernetes: null, place: { node: 'ip-10-200-1-14.eu-west-1.compute.internal' }, inventory: blindEverywhere }, says: /^fault f would hit node ip-10-200-1-14/ },
   ];

@@ -142,7 +142,7 @@ describe('a doctor', () => {
     assert.doesNotMatch(await lacks('pod-kill'), /jobs/);
     assert.match(await lacks('deployment-scale'), /may not create jobs \(batch\) in namespace dogs/);
     assert.doesNotMatch(await lacks('deployment-scale', { hasWatchdog: false }), /jobs/);
-    assert.match(await lacks('deployment-scale', { lock: { file: '/l' } }), /watchdog.job needs the environment file to name .*\(lock\.lease\)/);
+    assert.match(await lacks('deployment-scale', { lock: { file: '/l' } }), /watchdog.job needs kubernetes and lock\.lease in the environment file/);
   });
 
   it('tells what EC2 denies in a dry run, and what nobody can be asked about', async () => {

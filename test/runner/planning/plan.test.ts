@@ -40,7 +40,7 @@ describe('plan', () => {
 
   it('says that an earlier fault has all that a selection means, and how both can hit it', async () => {
     const both = (select: object, more = {}) => plan([{ id: 'first', kind: 'instance-terminate', select: { names: ['peer-1'] } }, { id: 'second', kind: 'instance-terminate', select, ...more }]);
-    await assert.rejects(both({ names: ['peer-1'] }), /fault second: select .* matches only what is hit already, by fault first; each fault hits something else unless it has overlaps: true$/);
+    await assert.rejects(both({ names: ['peer-1'] }), /fault second: select .* only matches what is already hit by fault first; each fault hits something else unless it has overlaps: true$/);
     assert.deepEqual((await both({ names: ['peer-1'] }, { overlaps: true })).faults.map(({ targets }) => targets[0]!.name), ['peer-1', 'peer-1']);
     await assert.rejects(both({ names: ['nobody'] }), /matches no running instance of EC2; there are peer-1, /);
   });

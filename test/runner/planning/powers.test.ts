@@ -13,13 +13,13 @@ describe('rights that amount to root, or to a role', () => {
   const told: [kind: string, environment: object, says: RegExp][] = [
     ['pod-kill', {}, /^$/],
     ['instance-stop', {}, /^$/],
-    ['cpu-pressure', { reach: { ssm: {} } }, /^ssm:SendCommand is root on every instance/],
-    ['cpu-pressure', { reach: { kubernetes: {} } }, /^create pods in namespace kube-system is root on every node.*a namespace of its own/],
-    ['cpu-pressure', { reach: { kubernetes: { namespace: 'ways' } } }, /^create pods in namespace ways is root on every node, and any service account there$/],
+    ['cpu-pressure', { reach: { ssm: {} } }, /^ssm:SendCommand gives root on every instance/],
+    ['cpu-pressure', { reach: { kubernetes: {} } }, /^create pods in namespace kube-system gives root on every node.*a namespace of its own/],
+    ['cpu-pressure', { reach: { kubernetes: { namespace: 'ways' } } }, /^create pods in namespace ways gives root on every node, and any service account there$/],
     ['container-signal', {}, /^patch pods, create pods\/exec in namespace shop can run any code as the service accounts there/],
     ['asg-launch-failure', {}, /root on new machines.*\niam:PassRole .* only for those under aws\.passRoles/],
-    ['asg-launch-failure', { aws: { ...aws, passRoles: ['peer'] } }, /all rights of peer$/],
-    ['fis-experiment', {}, /all rights of the role that the template names$/],
+    ['asg-launch-failure', { aws: { ...aws, passRoles: ['peer'] } }, /all permissions of peer$/],
+    ['fis-experiment', {}, /all permissions of the role that the template names$/],
   ];
   for (const [kind, change, says] of told) {
     it(`are told for ${kind} with ${JSON.stringify(change)}`, () => {

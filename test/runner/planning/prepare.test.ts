@@ -76,7 +76,7 @@ describe('a drill that compares the data of etcd', () => {
     const { faults, probes } = serviceKinds(new Service());
     const scenario = sampleScenario({ probes: { data: { kind: 'etcd-hash' } }, faults: [{ id: 'f', kind: 'stop', at: 0 }] });
     const { refusals } = await clock.until(prepare({ scenario, world, kinds: { faults, probes: { ...probes, 'etcd-hash': probes['ping']! } }, seed: 1, clock }));
-    assert.match(refusals.join('\n'), /^probe data: etcd tells the hash of its data \(HashKV\) only to users with the role root/m);
+    assert.match(refusals.join('\n'), /^probe data: etcd gives the hash of its data \(HashKV\) only to users with the root role/m);
   });
 });
 
@@ -152,11 +152,11 @@ describe('a drill and the hours in which it may run', () => {
   });
 
   it('is refused when its recovery could last longer', async () => {
-    assert.match((await refusalsWithin('04:04', '04:05')).join(), /^this may take until fri 2026-01-02 04:05 in Europe\/Berlin, and the hours .* end fri 2026-01-02 04:05/);
+    assert.match((await refusalsWithin('04:04', '04:05')).join(), /^this may take until fri 2026-01-02 04:05 in Europe\/Berlin, but the hours .* end fri 2026-01-02 04:05/);
   });
 
   it('is refused before they begin', async () => {
-    assert.match((await refusalsWithin('04:05', '05:00')).join(), /^it is fri 2026-01-02 04:04 in Europe\/Berlin, and drills may run every day 04:05-05:00/);
+    assert.match((await refusalsWithin('04:05', '05:00')).join(), /^it is fri 2026-01-02 04:04 in Europe\/Berlin, but drills may only run every day 04:05-05:00/);
   });
 });
 
@@ -256,12 +256,12 @@ describe('a drill on a session of AWS', () => {
   it('may begin with a warning where that does not say when it ends', async () => {
     const { refusals, warnings } = await preparedWith('unknown');
     assert.deepEqual(refusals, []);
-    assert.match(warnings.join(), /^the AWS credentials are a session that does not say when it ends, and this may take until 2026-01-02 03:05 UTC/);
+    assert.match(warnings.join(), /^the AWS credentials are a session with no known expiry, and this may take until 2026-01-02 03:05 UTC/);
   });
 
   it('is refused where that ends before the drill could', async () => {
     const { refusals } = await preparedWith(Date.UTC(2026, 0, 2, 3, 5));
-    assert.deepEqual(refusals, ['the AWS credentials end at 2026-01-02 03:05 UTC, and this may take until 2026-01-02 03:05 UTC: log in again, or shorten recovery.timeout']);
+    assert.deepEqual(refusals, ['the AWS credentials expire at 2026-01-02 03:05 UTC, and this may take until 2026-01-02 03:05 UTC: log in again, or shorten recovery.timeout']);
     assert.deepEqual(await preparedWith(Date.UTC(2026, 0, 2, 3, 6)), { refusals: [], warnings: [] });
   });
 });

@@ -58,7 +58,7 @@ describe('what an environment without limits is asked for', () => {
   it('is a mark to be given where they have nothing in common', async () => {
     const bare = samplePlatform({ instance: (n) => ({ tags: { Name: `peer-${n}` } }) });
     const proposal = boundsFor({ environment: sampleEnvironment({ roles: {} }), inventory: bare, identity, drawn: [{ scenario, plan: killing(bare, 1) }] });
-    assert.match(proposal, /^# .*nothing in common: first give this to all that may be hit$/m);
+    assert.match(proposal, /^# .*nothing in common: first add this to everything that may be hit$/m);
     assert.deepEqual((await withProposal(proposal)).optIn, { tags: { chaos: 'allowed' } });
   });
 
@@ -78,7 +78,7 @@ describe('what an environment without limits is asked for', () => {
 describe('an environment', () => {
   it('is told what the next major version demands, by what it lacks', () => {
     assert.match(openLimits(sampleEnvironment())!, /^environment staging has no limits and no optIn, .*the next major version of firedrill will refuse drills there/);
-    assert.match(openLimits(sampleEnvironment({ limits: { quorumLoss: 'never' }, optIn: { tags: { a: 'b' } } }))!, /^environment staging has no limits, so only each drill itself bounds how much it hits/);
+    assert.match(openLimits(sampleEnvironment({ limits: { quorumLoss: 'never' }, optIn: { tags: { a: 'b' } } }))!, /^environment staging has no limits, so only the drill itself limits how much it hits/);
     assert.equal(openLimits(sampleEnvironment({ limits: { zones: 1 }, optIn: { tags: { a: 'b' } } })), undefined);
   });
 

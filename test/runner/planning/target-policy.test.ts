@@ -69,14 +69,14 @@ describe('the leash of an environment', () => {
     ['a workload by the labels of its pods', deployment, { deny: { labels: { 'pod-template-hash': '*' } } }, /would hit pod web-1 in shop, pod web-2 in shop, pod web-3 in shop and 3 more, which/],
     ['a workload by its namespace', deployment, { deny: { namespaces: ['shop'] } }, /would hit deployment\/web in shop, pod web-1 in shop, pod web-2 in shop and 4 more, which/],
     ['a group that a fault changes', groups('peer-4'), { deny: { names: ['peer-4'] } }, /would hit group peer-4, which/],
-    ['a machine without the opt-in', machines(1, 2), { optIn: { tags: { chaos: 'yes' } } }, /^fault f would hit peer-1 \(i-1\), peer-2 \(i-2\), without the opt-in that environment staging asks for \(optIn\.tags chaos: yes\); select those that have it, or give it to them: aws/],
+    ['a machine without the opt-in', machines(1, 2), { optIn: { tags: { chaos: 'yes' } } }, /^fault f would hit peer-1 \(i-1\), peer-2 \(i-2\), without the opt-in that environment staging asks for \(optIn\.tags chaos: yes\); select those that have it, or opt these in: aws/],
     ['a machine with half of the opt-in', machines(1), { optIn: { tags: { role: 'peer-*', chaos: 'yes' } } }, /without the opt-in .*optIn\.tags role: peer-\*, chaos: yes/],
     ['a pod without the opt-in', pods('web-1', 'db-0'), { optIn: { labels: { app: 'db' } } }, /would hit pod web-1 in shop, without the opt-in/],
     ['pods without the opt-in that come down with their machine', machines(1), { optIn: { tags: { role: '*' }, labels: { app: 'web' } } }, /^fault f would hit pod agent-1 in shop, without the opt-in .*optIn\.labels app: web/],
-    ['a machine where only labels are an opt-in', machines(8), { optIn: { labels: { app: 'agent' } } }, /would hit peer-8 \(i-8\), and environment staging asks for an opt-in that only labels of Kubernetes can tell; add optIn\.tags/],
-    ['a pod where only tags are an opt-in', pods('web-1'), { optIn: { tags: { role: '*' } } }, /that only tags of AWS can tell; add optIn\.labels/],
+    ['a machine where only labels are an opt-in', machines(8), { optIn: { labels: { app: 'agent' } } }, /would hit peer-8 \(i-8\), and environment staging asks for an opt-in that only Kubernetes labels can give; add optIn\.tags/],
+    ['a pod where only tags are an opt-in', pods('web-1'), { optIn: { tags: { role: '*' } } }, /that only AWS tags can give; add optIn\.labels/],
     ['a group without the opt-in', groups('peer-1'), { optIn: { tags: { chaos: 'yes' } } }, /would hit group peer-1, without the opt-in/],
-    ['a fault that tells no target', groups(), { deny: { names: ['x'] } }, /^fault f does not tell what it would hit, and environment staging says what may be/],
+    ['a fault that tells no target', groups(), { deny: { names: ['x'] } }, /^fault f does not report what it would hit, but environment staging restricts what may be hit/],
   ];
   for (const [what, choice, leash, says] of refused) {
     it(`holds back ${what}`, () => {
@@ -99,7 +99,7 @@ describe('the leash of an environment', () => {
   for (const [what, choice, leash, commands] of missing) {
     it(`tells the command that lets drills hit ${what}`, () => {
       const alone = refusals(choice, leash, (seen) => ({ ...seen, instances: seen.instances.map((one) => ({ ...one, roles: [] })) }));
-      assert.equal(alone.join().split('give it to them: ')[1], commands);
+      assert.equal(alone.join().split('opt these in: ')[1], commands);
     });
   }
 
@@ -107,7 +107,7 @@ describe('the leash of an environment', () => {
     assert.match(refusals(machines(3), { optIn: { tags: { chaos: 'yes' } } }).join(), /create-tags --resources i-3 i-1 i-2 i-4 i-5 i-6 i-7 i-8 i-9 --tags/);
   });
 
-  it('tells no command where a pattern leaves the value open', () => assert.match(refusals(pods('web-1'), { optIn: { labels: { app: 'x*' } } }).join(), /or give it to them$/));
+  it('tells no command where a pattern leaves the value open', () => assert.match(refusals(pods('web-1'), { optIn: { labels: { app: 'x*' } } }).join(), /or opt these in$/));
 
   it('holds back what stands in the way as well', () => {
     const bystanders: Choice = (inventory) => ({ ...machines(1)(inventory), bystanders: machines(2)(inventory).targets ?? [] });
@@ -116,16 +116,16 @@ describe('the leash of an environment', () => {
 
   const everything = { deny: { namespaces: ['x'], tags: { x: 'y' }, labels: { x: 'y' }, names: ['x'] }, optIn: { tags: { role: '*' }, labels: { app: '*' } } };
   const blind: [what: string, choice: Choice, see: (inventory: Inventory) => Inventory, says: RegExp][] = [
-    ['machines that EC2 does not tell of', machines(1), (seen) => ({ ...seen, instances: [], machines: [] }), /peer-1 \(i-1\), whose tags are not known, and the environment file asks for it \(deny\.tags\); look again/],
+    ['machines that EC2 does not tell of', machines(1), (seen) => ({ ...seen, instances: [], machines: [] }), /peer-1 \(i-1\), whose tags are not known, and the environment file depends on it \(deny\.tags\); look again/],
     ['groups that Auto Scaling does not tell of', groups('peer-1'), (seen) => ({ ...seen, groups: [] }), /group peer-1, whose tags are not known/],
-    ['pods that Kubernetes does not tell of', pods('web-1'), (seen) => ({ ...seen, kubernetes: { ...seen.kubernetes!, pods: [] } }), /pod web-1 in shop, whose labels are not known/],
-    ['namespaces that Kubernetes does not tell of', pods('web-1'), (seen) => ({ ...seen, kubernetes: { ...seen.kubernetes!, namespaces: [] } }), /pod web-1 in shop, whose labels are not known/],
-    ['workloads that Kubernetes does not tell of', deployment, (seen) => ({ ...seen, kubernetes: { ...seen.kubernetes!, workloads: [] } }), /deployment\/web in shop, whose labels are not known/],
-    ['nodes that Kubernetes does not tell of', node(1), (seen) => ({ ...seen, kubernetes: { ...seen.kubernetes!, nodes: [] } }), /node node-1, whose labels are not known/],
+    ['pods that Kubernetes does not list', pods('web-1'), (seen) => ({ ...seen, kubernetes: { ...seen.kubernetes!, pods: [] } }), /pod web-1 in shop, whose labels are not known/],
+    ['namespaces that Kubernetes does not list', pods('web-1'), (seen) => ({ ...seen, kubernetes: { ...seen.kubernetes!, namespaces: [] } }), /pod web-1 in shop, whose labels are not known/],
+    ['workloads that Kubernetes does not list', deployment, (seen) => ({ ...seen, kubernetes: { ...seen.kubernetes!, workloads: [] } }), /deployment\/web in shop, whose labels are not known/],
+    ['nodes that Kubernetes does not list', node(1), (seen) => ({ ...seen, kubernetes: { ...seen.kubernetes!, nodes: [] } }), /node node-1, whose labels are not known/],
     ['the machine of a node that EC2 does not tell of', node(1), (seen) => ({ ...seen, instances: seen.instances.slice(1) }), /the machine of node node-1, whose name is not known/],
     ['a node while neither its machine nor any other is told', node(1), (seen) => ({ ...seen, instances: [], kubernetes: { ...seen.kubernetes!, nodes: seen.kubernetes!.nodes.map((one) => ({ ...one, instanceId: undefined })) } }), /the machine of node node-1, whose name is not known/],
-    ['machines while Kubernetes was not looked at', machines(1), ({ kubernetes: _unseen, ...seen }) => seen, /would hit peer-1, and which pods run there is not known; look again/],
-    ['machines while a node does not tell its own', machines(1), (seen) => ({ ...seen, kubernetes: { ...seen.kubernetes!, nodes: seen.kubernetes!.nodes.map((one) => ({ ...one, instanceId: undefined })) } }), /would hit peer-1, and which pods run there is not known/],
+    ['machines while Kubernetes was not looked at', machines(1), ({ kubernetes: _unseen, ...seen }) => seen, /would hit peer-1, and the pods running there are unknown; try again/],
+    ['machines while a node does not tell its own', machines(1), (seen) => ({ ...seen, kubernetes: { ...seen.kubernetes!, nodes: seen.kubernetes!.nodes.map((one) => ({ ...one, instanceId: undefined })) } }), /would hit peer-1, and the pods running there are unknown/],
     ['pods while Kubernetes was not looked at', pods('web-1'), ({ kubernetes: _unseen, ...seen }) => seen, /pod web-1 in shop, whose labels are not known/],
   ];
   for (const [what, choice, see, says] of blind) {
@@ -143,8 +143,8 @@ describe('the leash of an environment', () => {
     ['optIn: { tags: {} }', /optIn\.tags is an empty mapping; give at least one/],
     ['deny: {}', /deny is an empty mapping; give at least one of namespaces, tags, labels, names/],
     ['deny: { names: [] }', /deny\.names is an empty list; give at least 1/],
-    ['deny: { tags: { team: 7 } }', /deny\.tags\.team is 7; give a text or a list of texts/],
-    ['deny: { namespaces: [shop] }', /kubernetes is missing; labels and namespaces of optIn and deny are those of Kubernetes/],
+    ['deny: { tags: { team: 7 } }', /deny\.tags\.team is 7; give a string or a list of strings/],
+    ['deny: { namespaces: [shop] }', /kubernetes is missing; labels and namespaces in optIn and deny refer to Kubernetes/],
     ['optIn: { labels: { a: b } }', /kubernetes is missing/],
   ];
   for (const [text, says] of wrong) {

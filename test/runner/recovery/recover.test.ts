@@ -95,7 +95,7 @@ describe('what a dead run has left', () => {
     assert.deepEqual(await recoverNow(folder, { ...realClock, sleep }), []);
     assert.deepEqual(service.log, ['undo a', 'undo b']);
     assert.deepEqual(waits.map(({ ms, after }) => [Math.ceil(ms / 5_000), after]), [[2, ['undo a']]]);
-    assert.deepEqual(notes, ['the run died while it injected b: that is undone in 10 s, as its last call may still be on its way']);
+    assert.deepEqual(notes, ['the run died while injecting b: the undo starts in 10 s, since its last call may still be in flight']);
   });
 
   it('is nothing any more the second time, which changes nothing', async () => {
@@ -177,7 +177,7 @@ describe('what a dead run has left', () => {
     await deadRun({ id: '4-elsewhere', name: 'elsewhere' });
     const left = await leftRuns(out, environment);
     assert.deepEqual(left.map(({ started }) => started.run), ['2-second', '1-first']);
-    assert.equal(howToRecover(left[0]!), `run 2-second has left faults a, b not undone; undo it with: firedrill recover 2-second --out ${out}`);
+    assert.equal(howToRecover(left[0]!), `run 2-second did not undo faults a, b; recover with: firedrill recover 2-second --out ${out}`);
     await recoverNow(folder);
     assert.deepEqual((await leftRuns(out, environment)).map(({ started }) => started.run), ['1-first']);
     // What was clean when somebody looked may have gone on, and died later.

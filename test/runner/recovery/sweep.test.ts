@@ -79,7 +79,7 @@ describe('a sweep', () => {
     await left('run-1', 'instance-isolate', peers('peer-1'));
     const renewed = new Date(clock.wall()).toISOString();
     assert.deepEqual((await swept(faults, [{ run: 'run-1', renewed }])).undone.map(titleOf), ['fault f-instance-isolate (instance-isolate) of run run-1']);
-    assert.match(notes.join(), /^nothing is seen yet of what run run-1 has broken: AWS may report tags up to 5 minutes late, so this looks on until \d\d:\d\d:\d\d UTC$/);
+    assert.match(notes.join(), /^nothing found yet of what run run-1 broke: AWS may report tags up to 5 minutes late, so the search continues until \d\d:\d\d:\d\d UTC$/);
     const startMs = clock.now();
     assert.deepEqual((await swept(faults, [{ run: 'run-0', renewed: '2020-01-01T00:00:00Z' }])).undone, []);
     assert.ok(clock.now() - startMs < 10_000, 'a run that died long ago is not waited for');
@@ -91,7 +91,7 @@ describe('a sweep', () => {
     const { undone, forHuman } = await swept();
     assert.deepEqual([undone.map(titleOf), forHuman], [['fault f-deployment-scale (deployment-scale) of run run-1'], []]);
     assert.deepEqual(aws.state(), before);
-    assert.deepEqual(notes, ['Kubernetes was searched in namespace shop only: these credentials may not list any other namespace; if others have broken something elsewhere, sweep with theirs']);
+    assert.deepEqual(notes, ['Kubernetes was searched in namespace shop only: these credentials may not list any other namespace; if someone else broke something elsewhere, sweep with their credentials']);
   });
 
   it('unwinds an isolation of what was isolated already', async () => {
@@ -158,7 +158,7 @@ describe('a sweep', () => {
     assert.equal(aws.changes.length, changes);
     assert.equal(forHuman.length, 1);
     assert.match(forHuman[0]!.what, /^instance i-1 \(run run-1, fault f-instance-stop\)$/);
-    assert.match(forHuman[0]!.why, /can't undo a fault of kind instance-stop: another version made it/);
+    assert.match(forHuman[0]!.why, /can't undo a fault of kind instance-stop: another version injected it/);
     assert.match(forHuman[0]!.todo, /firedrill recover run-1.*aws ec2 delete-tags --resources i-1 --tags Key=firedrill:run .*Key=firedrill:undo --region eu-west-1$/);
   });
 
@@ -193,7 +193,7 @@ describe('a sweep', () => {
     const stubborn: Fault = { ...instanceStop, undo: async () => 'started it' };
     const { undone, forHuman } = await swept({ 'instance-stop': stubborn });
     assert.deepEqual(undone, []);
-    assert.match(forHuman[0]!.why, /undone, and instance i-1 still carries the ownership tags/);
+    assert.match(forHuman[0]!.why, /undone, but instance i-1 still carries the ownership tags/);
   });
 
   it('waits for a Kubernetes API that is down at first', async () => {
@@ -260,11 +260,11 @@ describe('marks', () => {
 
   it('are objected to where a thing has no room for them', () => {
     const tags = Object.fromEntries(Array.from({ length: 46 }, (_, n) => [`t${n}`, '']));
-    assert.match(noRoomFor('volume vol-1', tags, {}, 'staging').join(), /^volume vol-1 has 46 tags, and 5 are needed.*AWS allows 50/);
+    assert.match(noRoomFor('volume vol-1', tags, {}, 'staging').join(), /^volume vol-1 has 46 tags, and 5 more are needed.*AWS allows 50/);
     assert.deepEqual(noRoomFor('volume vol-1', { ...tags, t45: '', 'aws:x': '' }, {}, 'staging').length, 1);
     delete tags['t45'];
     assert.deepEqual(noRoomFor('volume vol-1', { ...tags, 'aws:autoscaling:groupName': 'g' }, {}, 'staging'), []);
     const many = { subnets: Array.from({ length: 300 }, (_, n) => ({ id: `subnet-${n}`, original: 'acl-0123456789abcdef0' })) };
-    assert.match(noRoomFor('our network ACL', undefined, many, 'staging').join(), /AWS allows 50: select less at a time/);
+    assert.match(noRoomFor('our network ACL', undefined, many, 'staging').join(), /AWS allows 50: select fewer targets at a time/);
   });
 });

@@ -109,6 +109,6 @@ describe('the nodes that a watchdog stays off', () => {
     one.aws.kubernetes.answers.push(failure(403, 'Forbidden'));
     const told: string[] = [];
     assert.deepEqual(await nodesHitBy({ plan, inventory }, one.aws.world(), (text) => told.push(text)), []);
-    assert.match(told.join(), /^the watchdog may come up on a machine that is hit, as the nodes of the cluster can't be read: .*403/);
+    assert.match(told.join(), /^the watchdog may be scheduled on a machine that is hit, because the cluster's nodes can't be read: .*403/);
   });
 });

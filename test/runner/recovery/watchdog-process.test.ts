@@ -31,7 +31,7 @@ describe('a watchdog beside the run', function () {
     const [, second] = await logged(2);
     assert.notEqual(second, first);
     assert.deepEqual(notes.length, 1);
-    assert.match(notes[0]!, /^the watchdog is gone: .*; a new one is started$/);
+    assert.match(notes[0]!, /^the watchdog is gone: .*; starting a new one$/);
     watched.end();
     assert.equal((await logged(3))[2], 'done');
     assert.equal(watched.lost.aborted, false);
@@ -47,7 +47,7 @@ describe('a watchdog beside the run', function () {
     const notes: string[] = [];
     const { lost } = startWatchdog(program("console.log('no'); process.exit(3)"), folder, (text) => notes.push(text));
     if (!lost.aborted) await once(lost, 'abort');
-    assert.match(String(lost.reason), /the watchdog is gone, and no new one stays: .*; see .*watchdog\.log$/);
+    assert.match(String(lost.reason), /the watchdog is gone, and its replacements keep failing: .*; see .*watchdog\.log$/);
     assert.equal(notes.length, 3);
   });
 });

@@ -51,7 +51,7 @@ describe('a watchdog in the cluster', () => {
     jobs.clear();
     await clock.advance(2 * 60_000);
     assert.deepEqual([...jobs], [`${first}-2`]);
-    assert.deepEqual(said, ['the watchdog has given no sign for 45 s; a new one is started']);
+    assert.deepEqual(said, ['the watchdog has sent no heartbeat for 45 s; starting a new one']);
     assert.equal(watched.lost.aborted, false);
     await clock.until(watched.end());
     assert.equal(jobs.size, 0);
@@ -69,7 +69,7 @@ describe('a watchdog in the cluster', () => {
     at.comesUp = false;
     jobs.clear();
     await clock.advance(5 * 60_000);
-    assert.match(String(lost.reason), /the watchdog is gone: the watchdog has not come up within 90 s; look at: kubectl -n ops describe pods -l job-name=firedrill-watchdog-\w+-2/);
+    assert.match(String(lost.reason), /the watchdog is gone: the watchdog did not come up within 90 s; look at: kubectl -n ops describe pods -l job-name=firedrill-watchdog-\w+-2/);
   });
 
   it('is not taken for dead while the API is down', async () => {
@@ -88,6 +88,6 @@ describe('a watchdog in the cluster', () => {
     const { lost } = await start();
     at.isDeleted = true;
     await clock.advance(10_000);
-    assert.match(String(lost.reason), /Secret ops\/firedrill-watchdog-\w+, from which it would undo, was deleted/);
+    assert.match(String(lost.reason), /Secret ops\/firedrill-watchdog-\w+, which held its undo records, was deleted/);
   });
 });

@@ -164,6 +164,6 @@ describe('a drill with a probe that sends requests', () => {
     const scenario = sampleScenario({ probes: { p: { kind: 'ping' } }, faults: [{ id: 'f', kind: 'stop' }], load: { shop: load } });
     const world = { environment: sampleEnvironment({ aws: undefined, etcd: undefined }) } as World;
     const { refusals } = await prepare({ scenario, world, kinds: serviceKinds(new Service()), seed: 1, clock: simulatedClock() });
-    assert.deepEqual(refusals, ['load shop would send requests to shop:80, and environment staging allows no requests; list whom drills may ask in its traffic.hosts, with traffic.maxRate and traffic.maxRequests']);
+    assert.deepEqual(refusals, ['load shop would send requests to shop:80, but environment staging allows no requests; list the allowed hosts in its traffic.hosts, with traffic.maxRate and traffic.maxRequests']);
   });
 });

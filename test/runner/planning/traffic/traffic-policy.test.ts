@@ -26,26 +26,26 @@ describe('which requests an environment allows', () => {
   for (const host of ['cards:80', 'payments.example.org:80', 'example.com:80', '10.200.1.20:22', 'payments.evil:80']) {
     it(`refuses ${host}, and says what to do`, () => {
       const [refusal] = trafficRefusals([demand(host)], environment, 60_000);
-      assert.equal(refusal, `probe pay would send requests to ${host}, which is not among the traffic.hosts of environment staging (payments, *.example.com, 10.200.1.20:4140); add it there, or ask another`);
+      assert.equal(refusal, `probe pay would send requests to ${host}, which is not among the traffic.hosts of environment staging (payments, *.example.com, 10.200.1.20:4140); add it there, or use another host`);
     });
   }
 
   it('is nothing, where it says nothing', () => {
     const refusals = trafficRefusals([demand('payments:80')], environmentSchema.parse({ name: 'bare' }), 60_000);
-    assert.deepEqual(refusals, ['probe pay would send requests to payments:80, and environment bare allows no requests; list whom drills may ask in its traffic.hosts, with traffic.maxRate and traffic.maxRequests']);
+    assert.deepEqual(refusals, ['probe pay would send requests to payments:80, but environment bare allows no requests; list the allowed hosts in its traffic.hosts, with traffic.maxRate and traffic.maxRequests']);
   });
 
   it('is bounded in rate, over all that a drill sends', () => {
     const [refusal, ...more] = trafficRefusals([demand('payments:80', 60), { ...demand('payments:80', 50), who: 'load shop' }], environment, 1_000);
     assert.deepEqual(more, []);
-    assert.equal(refusal, 'probe pay, load shop would send 110/s together, and traffic.maxRate of environment staging is 100/s; send less, or raise the limit');
+    assert.equal(refusal, 'probe pay, load shop would send 110/s together, but traffic.maxRate of environment staging is 100/s; send less, or raise the limit');
   });
 
   it('is bounded in count, over the longest that the drill may take', () => {
     assert.deepEqual(trafficRefusals([demand('payments:80', 10)], environment, 1_000_000), []);
     const [refusal] = trafficRefusals([demand('payments:80', 10)], environment, 1_000_100);
     assert.match(refusal!, /^probe pay would send up to 10001 requests in 16 min 41 s, .* traffic\.maxRequests of environment staging is 10000; send less/);
-    assert.match(trafficRefusals([demand('payments:80')], environment, undefined)[0]!, /not known.*; look again/);
+    assert.match(trafficRefusals([demand('payments:80')], environment, undefined)[0]!, /cannot tell how many requests.*; look again/);
   });
 
   it('is looked at by the guard', () => {
@@ -99,7 +99,7 @@ describe('a drill that sends requests', () => {
     const [, demand] = demandsOf(load(pay, shadowed('{ to: http://shop-next:8080/v2, of: [read, near] }')), kinds);
     assert.deepEqual(demand, { who: 'load shop', hosts: ['shop:80', '10.0.0.1:4140', 'shop-next:8080'], perSecond: 390 });
     const refusals = trafficRefusals([demand], environmentSchema.parse({ name: 'e', traffic: { ...traffic, hosts: ['shop', '10.0.0.1'] } }), 60_000);
-    assert.match(refusals.join('\n'), /^load shop would send requests to shop-next:8080, which is not among .*\nload shop would send 390\/s together, and traffic\.maxRate .*100\/s/);
+    assert.match(refusals.join('\n'), /^load shop would send requests to shop-next:8080, which is not among .*\nload shop would send 390\/s together, but traffic\.maxRate .*100\/s/);
   });
 
   for (const { shadow, says } of [
@@ -136,9 +136,9 @@ describe('a drill that sends requests', () => {
     const warnings = (from: string): string[] => vantageWarnings(load(`{ kind: http, url: http://x/, ${from} }`), { faults, zones: { 'probe pay': 'eu-west-1a' } });
     assert.deepEqual(warnings('from: outside'), []);
     assert.deepEqual(warnings('from: { zone: eu-west-1b }'), []);
-    assert.match(warnings('from: { zone: eu-west-1a }').join(), /^probe pay stands in zone eu-west-1a, where w-1 is to be hit/);
-    assert.match(warnings('from: { node: node-1 }').join(), /^probe pay stands on node node-1/);
-    assert.match(warnings('via: node-local, select: { zone: any }').join(), /^probe pay stands in zone eu-west-1a/);
-    assert.match(warnings('via: node-local, select: { names: [node-1] }').join(), /^probe pay stands on node node-1/);
+    assert.match(warnings('from: { zone: eu-west-1a }').join(), /^probe pay runs in zone eu-west-1a, where w-1 is to be hit/);
+    assert.match(warnings('from: { node: node-1 }').join(), /^probe pay runs on node node-1/);
+    assert.match(warnings('via: node-local, select: { zone: any }').join(), /^probe pay runs in zone eu-west-1a/);
+    assert.match(warnings('via: node-local, select: { names: [node-1] }').join(), /^probe pay runs on node node-1/);
   });
 });

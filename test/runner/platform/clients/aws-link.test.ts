@@ -195,13 +195,13 @@ describe('the credentials of a profile', () => {
 
   it('that were copied into variables and end before the drill could are refused', async () => {
     Object.assign(process.env, { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret', AWS_SESSION_TOKEN: 'token', AWS_CREDENTIAL_EXPIRATION: inMs(hourMs / 2) });
-    assert.match((await said(undefined)).join(), /^the AWS credentials end at [-\d]+ [\d:]+ UTC, and this may take until .* UTC: log in again, or shorten recovery\.timeout$/);
+    assert.match((await said(undefined)).join(), /^the AWS credentials expire at [-\d]+ [\d:]+ UTC, and this may take until .* UTC: log in again, or shorten recovery\.timeout$/);
     process.env['AWS_CREDENTIAL_EXPIRATION'] = inMs(2 * hourMs);
     assert.deepEqual(await said(undefined), []);
   });
 
   it('that are a session of which nobody says when it ends are warned of', async () => {
-    const warning = (whose = '') => new RegExp(`^the AWS credentials${whose} are a session that does not say when it ends, and this may take until [-\\d]+ [\\d:]+ UTC: if it ends before, what is broken stays broken`);
+    const warning = (whose = '') => new RegExp(`^the AWS credentials${whose} are a session with no known expiry, and this may take until [-\\d]+ [\\d:]+ UTC: if it expires earlier, what is broken stays broken`);
     const warned = async (own: object): Promise<string> => {
       const { shortcomings, warnings } = await end(own);
       assert.deepEqual(shortcomings, []);

@@ -74,7 +74,7 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
       const lock = await take('run-1');
       await assert.rejects(take('run-2'), {
         exitCode: 3,
-        message: new RegExp(`refused: run run-1 \\(process ${process.pid} on ${hostname()}, since .*\\) is under way in environment staging.*firedrill stop`),
+        message: new RegExp(`refused: run run-1 \\(process ${process.pid} on ${hostname()}, since .*\\) is in progress in environment staging.*firedrill stop`),
       });
       await lock.release();
       assert.equal(await store.read(), undefined);
@@ -91,11 +91,11 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
 
     it('outlives a run that died, says how to put back what it left, and ends by itself', async () => {
       await leftBy({});
-      await assert.rejects(take('run-2'), /run run-1 died holding the lock of environment staging .* ends by itself at .*; undo what it may have left: firedrill recover \/\S+\/lock$/);
+      await assert.rejects(take('run-2'), /run run-1 died holding the lock of environment staging .* expires at .*; undo what it may have left: firedrill recover \/\S+\/lock$/);
       await leftBy({ folder: '/runs/run-1' });
-      await assert.rejects(take('run-2'), /died holding .*; \/runs\/run-1 is not there: it had not begun, and has broken nothing, or its journal was removed; see what it may have left: firedrill recover --sweep, then firedrill locks --break run-1$/);
+      await assert.rejects(take('run-2'), /died holding .*; \/runs\/run-1 is missing: either the run had not started and broke nothing, or its journal was deleted; see what it may have left: firedrill recover --sweep, then firedrill locks --break run-1$/);
       await leftBy({ folder: '/runs/run-1', leavesNothing: true });
-      await assert.rejects(take('run-2'), /died holding .* ends by itself at \S+; it had not begun, and has broken nothing$/);
+      await assert.rejects(take('run-2'), /died holding .* expires at \S+; it had not started, so it broke nothing$/);
       await (await take('run-2', { clock: shifted(61_000) })).release();
     });
 
@@ -103,8 +103,8 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
       const out = await mkdtemp(join(tmpdir(), 'firedrill-runs-'));
       try {
         await leftBy({ folder: await deadRun(out, 'run-1', false), renewed: longAgo });
-        await assert.rejects(take('run-2'), { exitCode: 3, message: `refused: run run-1 has left fault f not undone; undo it with: firedrill recover run-1 --out ${out}` });
-        assert.deepEqual((await lockStanding(store, realClock)).left, [`run run-1 has left fault f not undone; undo it with: firedrill recover run-1 --out ${out}`]);
+        await assert.rejects(take('run-2'), { exitCode: 3, message: `refused: run run-1 did not undo fault f; recover with: firedrill recover run-1 --out ${out}` });
+        assert.deepEqual((await lockStanding(store, realClock)).left, [`run run-1 did not undo fault f; recover with: firedrill recover run-1 --out ${out}`]);
         await leftBy({ folder: await deadRun(out, 'run-1', true), renewed: longAgo });
         assert.deepEqual((await lockStanding(store, realClock)).left, []);
         await (await take('run-2')).release();
@@ -116,7 +116,7 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
     for (const [where, record] of [['on another machine', { host: 'elsewhere' }], ['removed', { folder: '/runs/run-1' }]] as const) {
       it(`of a dead run whose journal is ${where} is taken over only if it says that nothing was broken`, async () => {
         await leftBy({ ...record, renewed: longAgo });
-        assert.match((await lockStanding(store, realClock)).left.join(), /^run run-1 died on \S+ holding .* can't be told from here.* firedrill recover --sweep --env <file>; .* --break run-1$/);
+        assert.match((await lockStanding(store, realClock)).left.join(), /^run run-1 died on \S+ holding .* no way to tell from here.* firedrill recover --sweep --env <file>; .* --break run-1$/);
         await leftBy({ ...record, renewed: longAgo, leavesNothing: true });
         assert.deepEqual((await lockStanding(store, realClock)).left, []);
       });
@@ -153,7 +153,7 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
       await take('run-1');
       const { left, busy } = await lockStanding(store, realClock);
       assert.deepEqual(left, []);
-      assert.match(busy!, /run-1 .* one drill at a time .*it ends with: firedrill stop$/);
+      assert.match(busy!, /run-1 .* one drill at a time .*end it with: firedrill stop$/);
       assert.equal((await store.read())!.run, 'run-1');
     });
 
@@ -185,8 +185,8 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
 
     it('of a run that lives is not taken over, whatever for and however old', async () => {
       await leftBy({ pid: process.pid, renewed: longAgo });
-      await assert.rejects(take('run-1', { restoring: true }), /is under way/);
-      await assert.rejects(breakLock(store, 'run-1', realClock), /is under way/);
+      await assert.rejects(take('run-1', { restoring: true }), /is in progress/);
+      await assert.rejects(breakLock(store, 'run-1', realClock), /is in progress/);
       await freeDeadLock(store, 'run-1', realClock);
       assert.equal((await store.read())?.run, 'run-1');
     });
@@ -217,7 +217,7 @@ export function describeLocks(name: string, open: () => Promise<{ store: LockSto
       const lock = await take('run-1');
       await leftBy({ run: 'run-2', pid: process.pid });
       await aborted(lock);
-      assert.match(String(lock.ended.reason), /taken from this run .* now of run run-2/);
+      assert.match(String(lock.ended.reason), /taken from this run .* now held by run run-2/);
       await lock.release();
       assert.equal((await store.read())?.run, 'run-2');
     });

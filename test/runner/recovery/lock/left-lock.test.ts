@@ -12,9 +12,9 @@ describe('the lock of an environment in which something is not undone', () => {
   it('keeps other runs out between two attempts, and lets whoever undoes it take over', async () => {
     const run = await take('broken');
     await clock.until(run.leave());
-    await assert.rejects(take('other'), /refused: what run broken has broken in environment staging is not undone \(lock x\); undo it: firedrill recover \/runs\/broken/);
+    await assert.rejects(take('other'), /refused: what run broken broke in environment staging has not been undone \(lock x\); undo it: firedrill recover \/runs\/broken/);
     const undoing = await take('broken', { restoring: true, undoing: true });
-    await assert.rejects(take('other'), /refused: what run broken has broken in environment staging is being undone, by process \d+ on /);
+    await assert.rejects(take('other'), /refused: what run broken broke in environment staging is being undone by process \d+ on /);
     await clock.until(undoing.leave());
     assert.equal(held?.undoing, undefined);
     await clock.until((await take('broken', { restoring: true, undoing: true })).release());

@@ -66,7 +66,7 @@ describe('the lock of an environment', () => {
       const path = join(folder, 'notes');
       await writeFile(path, text);
       const store = fileStore(path, realClock);
-      await assert.rejects(takeLock({ environment, store, run: 'run-1', folder: '/x', clock: realClock }), /notes is not a lock that firedrill has made: name another file/);
+      await assert.rejects(takeLock({ environment, store, run: 'run-1', folder: '/x', clock: realClock }), /notes is not a firedrill lock file: use another file/);
       assert.equal(await readFile(path, 'utf8'), text);
       await rm(folder, { recursive: true });
     });

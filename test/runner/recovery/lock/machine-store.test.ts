@@ -61,24 +61,24 @@ describe('the lock of an environment, on a machine with others', () => {
 
   it('keeps version 0.1 out, and is kept out by it', async () => {
     const ours = await take(here.store, 'run-1');
-    await assert.rejects(take(released(), 'run-2'), /run run-1 .* is under way/);
+    await assert.rejects(take(released(), 'run-2'), /run run-1 .* is in progress/);
     await ours.release();
     const theirs = await take(released(), 'run-2');
-    await assert.rejects(take(here.store, 'run-3'), /run run-2 .* is under way/);
+    await assert.rejects(take(here.store, 'run-3'), /run run-2 .* is in progress/);
     assert.deepEqual(await Promise.all(locksOfMachine({ TMPDIR: here.shared, XDG_RUNTIME_DIR: here.login }, realClock).map(async (store) => (await store.read())?.run)), ['run-2']);
     await theirs.release();
   });
 
   it('is one for a user with and without a login', async () => {
     const lock = await take(here.store, 'run-1');
-    await assert.rejects(take(machineStore(name, { TMPDIR: here.shared }, realClock), 'run-2'), /run run-1 .* is under way/);
+    await assert.rejects(take(machineStore(name, { TMPDIR: here.shared }, realClock), 'run-2'), /run run-1 .* is in progress/);
     await lock.release();
   });
 
   it('outlives the folder that came with the login', async () => {
     const lock = await take(here.store, 'run-1');
     rmSync(here.login, { recursive: true });
-    await assert.rejects(take(here.store, 'run-2'), /run run-1 .* is under way/);
+    await assert.rejects(take(here.store, 'run-2'), /run run-1 .* is in progress/);
     assert.equal(lock.ended.aborted, false);
     await here.store.change((held) => held && { ...held, stop: { by: 'kim@desk', at: 'now' } });
     await until(() => lock.ended.aborted);
@@ -92,7 +92,7 @@ describe('the lock of an environment, on a machine with others', () => {
     handOver(path);
     const refused = await take(here.store, 'run-1').then(() => assert.fail('it was taken'), (error: Error) => error.message);
     assert.match(refused, notBelieved);
-    assert.match(refused, /a drill of theirs seems to be under way .* name a lock of your own in the environment file/);
+    assert.match(refused, /they seem to be running a drill .* set your own lock in the environment file/);
     await (await take(here.store, 'run-1', true)).release();
     assert.equal(readFileSync(path, 'utf8'), 'whatever');
   });
@@ -102,8 +102,8 @@ describe('the lock of an environment, on a machine with others', () => {
     writeFileSync(path, 'whatever');
     handOver(path, 61_000);
     const lock = await take(here.store, 'run-1');
-    assert.match(here.store.others!()!.says, /it is not read, and keeps nobody out$/);
-    await assert.rejects(take(here.store, 'run-2'), /run run-1 .* is under way/);
+    assert.match(here.store.others!()!.says, /it is ignored, and blocks nobody$/);
+    await assert.rejects(take(here.store, 'run-2'), /run run-1 .* is in progress/);
     await lock.release();
     assert.ok(existsSync(path));
   });
