@@ -4,7 +4,7 @@ import type { EntryBodies } from '../journal/index.ts';
 import { needsOf, type Kinds } from '../kinds/index.ts';
 import { discover, namespacesHit } from '../planning/index.ts';
 import type { World } from '../platform/index.ts';
-import { failedJobs } from './failed-jobs.ts';
+import { failedJobs, failedRefreshes } from './given-up.ts';
 import { stillMissing } from './still-missing.ts';
 
 /** Between two looks, in milliseconds: each lists the platform, which may be large. */
@@ -28,6 +28,7 @@ export interface ReturnWatchInput {
 /** Looks whether what was hit is back. Probes may be good without it: writes need no more than a majority. */
 export class ReturnWatch {
   readonly #input: ReturnWatchInput;
+  readonly #sinceMs: number;
   readonly #noted = new Set<string>();
   #last: { readonly hits: number; readonly isBack: boolean; readonly againMs: number; readonly pauseMs: number } | undefined;
   /** What the last look found; undefined while there was none. */
@@ -35,6 +36,7 @@ export class ReturnWatch {
 
   constructor(input: ReturnWatchInput) {
     this.#input = input;
+    this.#sinceMs = input.clock.wall();
   }
 
   /** Whether all of it is, by a look of now, or by one of just before that found something missing. Throws the signal's reason. */
@@ -72,8 +74,10 @@ export class ReturnWatch {
     const { scenario, kinds, world, clock, inventory, missing } = this.#input;
     const needs = { kubernetes: inventory.kubernetes !== undefined || needsOf(scenario, kinds).kubernetes, namespaces: namespacesHit(scenario, kinds, world.environment) };
     try {
-      const jobs = inventory.kubernetes ? failedJobs(targets, inventory.kubernetes, world, signal, (text) => this.#noteOnce(text)) : [];
-      const [now, ...others] = await Promise.all([discover(world, clock, needs, signal), missing(signal), jobs]);
+      const note = (text: string): void => this.#noteOnce(text);
+      const jobs = inventory.kubernetes ? failedJobs(targets, inventory.kubernetes, world, signal, note) : [];
+      const refreshes = inventory.groups.length > 0 ? failedRefreshes(targets, this.#sinceMs, world, signal, note) : [];
+      const [now, ...others] = await Promise.all([discover(world, clock, needs, signal), missing(signal), jobs, refreshes]);
       return { missing: [...stillMissing(targets, inventory, now.inventory), ...others.flat()] };
     } catch (error) {
       signal.throwIfAborted();

@@ -87,6 +87,7 @@ export function rightsOf(scenarios: readonly Scenario[], kinds: Kinds, { looks: 
   if (harness && environment?.kubernetes) addHarnessRules(rules, environment, withLooks);
   if (start && environment?.kubernetes) addStartRules(rules, environment);
   if (iam.size > 0) for (const action of lookActions) iam.add(action);
+  if (iam.size > 0 && withLooks) iam.add('autoscaling:DescribeInstanceRefreshes');
   return { iam: [...iam].sort(), rbac: rules.all(), platforms };
 }
 

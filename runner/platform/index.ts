@@ -30,7 +30,7 @@ export { filesOf, readKubeconfig } from './clients/kubeconfig.ts';
 export { loginProgram } from './clients/kubernetes-login-program.ts';
 export type { KubernetesObject, ObjectRef } from './clients/kubernetes-changes.ts';
 export type { KubernetesConnection, KubernetesRequest } from './clients/kubernetes-connection.ts';
-export { hasTwoBudgets, inFewWords, isConflict, isGone, isNotStarted, isPassing, KubernetesFailure } from './clients/kubernetes-failure.ts';
+export { hasTwoBudgets, inFewWords, isConflict, isGone, isNotStarted, isPassing, KubernetesFailure, pauseAfter } from './clients/kubernetes-failure.ts';
 export { linesOf } from './clients/kubernetes-lines.ts';
 export { groupOf, listAll, resources, type Resource, type Scope } from './clients/kubernetes-list.ts';
 export { ownerOf } from './clients/kubernetes-objects.ts';

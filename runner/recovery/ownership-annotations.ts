@@ -4,7 +4,7 @@ import { quoted } from '../../scenarios/shell.ts';
 import { messageOf, type Labels, type Workload } from '../core/index.ts';
 import type { Environment } from '../environment/index.ts';
 import type { FaultContext, InjectContext } from '../kinds/index.ts';
-import { isPassing, type KubernetesClient, type KubernetesObject, type ObjectRef } from '../platform/index.ts';
+import { isPassing, pauseAfter, type KubernetesClient, type KubernetesObject, type ObjectRef } from '../platform/index.ts';
 import { alreadyTagged, isTaggedBy, lookUntilFound, ownershipTagKeys, ownershipOf, ownershipTagsFor, type TagContext } from './ownership-tags.ts';
 
 /** The tags of a run as annotations: `firedrill:run` is `firedrill.dev/run`. Annotations hold any text, labels don't. */
@@ -133,8 +133,8 @@ export async function patiently<T>({ clock, signal, note }: Pick<FaultContext, '
       const text = `trying again: ${messageOf(error)}`;
       if (text !== told) note(text);
       told = text;
+      await clock.sleep(pauseAfter(error, again.everyMs), signal);
     }
-    await clock.sleep(again.everyMs, signal);
   }
 }
 

@@ -6,7 +6,7 @@ import { exitCodes, ExpectedError, messageOf, Refused, time, type Clock, type Un
 import { maxFaultDurationMs, platformKey, type Environment } from '../environment/index.ts';
 import { journalFileName, openJournal, parseJournal, readOnce, recordChanges, type Entry, type EntryBodies, type Journal, type JournalOptions } from '../journal/index.ts';
 import { needsOf, type Kinds } from '../kinds/index.ts';
-import { askAws, awsRefusals, isPassing, KubernetesFailure, type World } from '../platform/index.ts';
+import { askAws, awsRefusals, isPassing, KubernetesFailure, pauseAfter, type World } from '../platform/index.ts';
 import { arrivesWithinMs, undoFault, type Undone } from './undo.ts';
 
 /** A fault whose undo record was written, but whose undo was never verified. */
@@ -300,8 +300,8 @@ async function requireCluster(world: World, clock: Clock): Promise<void> {
     } catch (error) {
       forbiddenMs = error instanceof KubernetesFailure && error.status === 403 ? (forbiddenMs ?? clock.now()) : undefined;
       if (forbiddenMs === undefined ? !isPassing(error) : clock.now() - forbiddenMs >= readsRolesWithinMs) throw error;
+      await clock.sleep(pauseAfter(error, askAgainAfterMs));
     }
-    await clock.sleep(askAgainAfterMs);
   }
 }
 

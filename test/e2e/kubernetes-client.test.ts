@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
+import { realClock, type Clock } from '../../runner/core/clock.ts';
 import { hasTwoBudgets, isConflict, isGone, isNotStarted, isPassing } from '../../runner/platform/clients/kubernetes-failure.ts';
 import type { KubernetesConnection } from '../../runner/platform/clients/kubernetes-connection.ts';
 import { listAll, resources } from '../../runner/platform/clients/kubernetes-list.ts';
 import type { PodRef } from '../../runner/platform/clients/kubernetes-pods.ts';
 import { mayWe, versionOf, whoAreWe } from '../../runner/platform/clients/kubernetes-review.ts';
 import type { KubernetesClient, V1EndpointSlice } from '../../runner/platform/clients/kubernetes.ts';
+import { patiently } from '../../runner/recovery/ownership-annotations.ts';
 import { openWire } from './cut-connections.ts';
 import { connectTo, withClient } from './kubernetes-clients.ts';
 import { compact, putMany, sharedApiServer, type LocalApiServer } from './local-api-server.ts';
@@ -127,6 +129,26 @@ describe('our client and a real API server:', () => {
         await assert.rejects(nobody.exec({ namespace: 'default', pod: 'web', container: 'app', command: ['true'] }), { status: 403 });
       });
     }
+  });
+
+  it('it waits as long as a throttling server asks before it tries again', async () => {
+    const proxy = await startStormyApiServer(server);
+    const pausesMs: number[] = [];
+    const clock: Clock = {
+      ...realClock,
+      async sleep(durationMs) {
+        pausesMs.push(durationMs);
+        proxy.change(undefined);
+      },
+    };
+    proxy.change(weathers.throttled);
+    const context = { clock, signal: new AbortController().signal, note: () => {} };
+    try {
+      await withClient(proxy.kubeconfig, (throttled) => patiently(context, () => throttled.nodes()));
+    } finally {
+      await proxy.close();
+    }
+    assert.deepEqual(pausesMs, [1_000]);
   });
 
   it('it begins a list again when etcd is compacted between two pages', async () => {

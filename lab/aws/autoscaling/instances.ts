@@ -112,6 +112,15 @@ const describeScalingActivities: Action = {
 };
 
 /** AWS gives end times to the second; here it is milliseconds, as an activity may be shorter than a second. */
+/** The lab's groups are never refreshed. */
+const describeInstanceRefreshes: Action = {
+  parameters: ['AutoScalingGroupName', 'MaxRecords'],
+  run(cloud, params) {
+    if (!cloud.state.groups.has(params.required('AutoScalingGroupName'))) throw validationError('AutoScalingGroup name not found - null');
+    return { InstanceRefreshes: [] };
+  },
+};
+
 function activityView(group: Group, activity: Activity): XmlObject {
   return {
     ActivityId: activity.id,
@@ -133,4 +142,5 @@ export const groupInstanceActions: Actions = {
   SetInstanceHealth: setInstanceHealth,
   TerminateInstanceInAutoScalingGroup: terminateInstanceInAutoScalingGroup,
   DescribeScalingActivities: describeScalingActivities,
+  DescribeInstanceRefreshes: describeInstanceRefreshes,
 };

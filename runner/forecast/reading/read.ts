@@ -1,6 +1,6 @@
 import { exitCodes, ExpectedError, messageOf, type Clock, type Instance } from '../../core/index.ts';
 import { isHealthy } from '../../planning/index.ts';
-import { hostsOf, isAmong, isPassing, takeInventory, withInstances, type World } from '../../platform/index.ts';
+import { hostsOf, isAmong, isPassing, takeInventory, withInstances, pauseAfter, type World } from '../../platform/index.ts';
 import { emptySnapshot, type Part, type SeenNode, type SeenPod, type Snapshot } from '../snapshot.ts';
 import { placed, readBalancing } from './balancing.ts';
 import { readCertificates } from './certificates.ts';
@@ -43,7 +43,7 @@ async function readOnce(world: World, clock: Clock, signal: AbortSignal | undefi
       signal?.throwIfAborted();
       if (!(error instanceof ExpectedError)) throw error;
       if (tries > 1 && isPassing(error)) {
-        await clock.sleep(pauseMs, signal);
+        await clock.sleep(pauseAfter(error, pauseMs), signal);
         return attempt(part, ask, otherwise, tries - 1);
       }
       failures.push(error);

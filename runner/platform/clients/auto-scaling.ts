@@ -17,11 +17,23 @@ export interface Activity {
   readonly endedAtMs: number | undefined;
 }
 
+/** An instance refresh that Auto Scaling has given up on. */
+export interface FailedRefresh {
+  readonly id: string;
+  /** `Failed`, `RollbackInProgress`, `RollbackSuccessful` or `RollbackFailed`. */
+  readonly status: string;
+  readonly reason: string | undefined;
+  /** By the service's clock, in UTC milliseconds. */
+  readonly failedAtMs: number;
+}
+
 export interface AutoScalingClient {
   /** Every group, or only those of these names (names that don't exist are left out). */
   groups(options?: { names?: readonly string[]; signal?: AbortSignal }): Promise<Omit<Group, 'roles'>[]>;
   /** The newest activities of one group, or of all together, which takes long where there are many groups; newest first. One request. */
   activities(options?: { group?: string; signal?: AbortSignal }): Promise<Activity[]>;
+  /** The group's newest instance refresh, if it has failed or is rolled back. */
+  failedRefresh(group: string, signal?: AbortSignal): Promise<FailedRefresh | undefined>;
   suspend(group: string, processes: readonly string[], signal?: AbortSignal): Promise<void>;
   resume(group: string, processes: readonly string[], signal?: AbortSignal): Promise<void>;
   /** Sets tags on several groups at once; launches don't inherit them. */
@@ -64,6 +76,13 @@ export async function connectAutoScaling(aws: AwsEnvironment, hooks: AwsHooks): 
       const answer = await calling(aws, 'DescribeScalingActivities', signal, client.send(command, { abortSignal: signal }));
       return (answer.Activities ?? []).map(toActivity);
     },
+    failedRefresh: (group, signal) =>
+      call('DescribeInstanceRefreshes', signal, async (options) => {
+        const { InstanceRefreshes: [newest] = [] } = await client.send(new sdk.DescribeInstanceRefreshesCommand({ AutoScalingGroupName: group, MaxRecords: 1 }), options);
+        const { InstanceRefreshId: id = '', Status: status = '', StatusReason: reason, RollbackDetails: rollback, EndTime } = newest ?? {};
+        if (!/^(Failed|Rollback)/.test(status)) return undefined;
+        return { id, status, reason: rollback?.RollbackReason ?? reason, failedAtMs: (rollback?.RollbackStartTime ?? EndTime)?.getTime() ?? 0 };
+      }),
     suspend: (group, processes, signal) =>
       call('SuspendProcesses', signal, async (options) => {
         // Naming no process means all of them, here and below.

@@ -171,7 +171,7 @@ export async function openKubernetes(environment: KubernetesEnvironment, { userA
   const accept = async (response: ResponseContext, call: KubernetesCall): Promise<ResponseContext> => {
     if (response.httpStatusCode < 300) return response;
     // Masked before it is cut: half a token is a secret as well.
-    throw refusal(response.httpStatusCode, mask.text(await response.body.text()), call, environment.context, aheadMs);
+    throw refusal(response.httpStatusCode, mask.text(await response.body.text()), call, environment.context, aheadMs, response.headers['retry-after']);
   };
 
   return {

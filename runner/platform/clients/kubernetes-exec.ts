@@ -1,11 +1,14 @@
 import type { KubeConfig, V1Status } from '@kubernetes/client-node';
-import { Readable, Writable } from 'node:stream';
+import { PassThrough, Writable } from 'node:stream';
 import { messageOf, type Mask } from '../../core/index.ts';
 import { refusal, type KubernetesCall } from './kubernetes-failure.ts';
 import { loadExec } from './kubernetes-library.ts';
 
 /** A command's words are few, and those of a whole script a few more: what is beyond is not kept. */
 const mostOutput = { command: 4_000, script: 1_000_000 };
+
+/** Spoken by Kubernetes 1.30 and later. */
+const protocolSince130 = 'v5.channel.k8s.io';
 
 /**
  * Runs a command through the library's WebSocket.
@@ -32,7 +35,11 @@ export async function runInContainer(
   });
   try {
     const Exec = await loadExec();
-    const socket = await new Exec(withHeaders(config, headers)).exec(namespace, pod, container, [...command], collect(), collect(), input === undefined ? null : Readable.from([input]), false, resolve);
+    const stdin = input === undefined ? null : new PassThrough();
+    const socket = await new Exec(withHeaders(config, headers)).exec(namespace, pod, container, [...command], collect(), collect(), stdin, false, resolve);
+    stdin?.write(input);
+    // Older protocols can't end the input alone: the library would close the socket before the command has answered.
+    if (socket.protocol === protocolSince130) stdin?.end();
     const abort = (): void => {
       reject(signal.reason);
       socket.terminate();

@@ -31,11 +31,14 @@ export class KubernetesFailure extends ExpectedError {
   readonly reason: string;
   /** The API server's own words, without the request and the status. */
   readonly said: string;
-  constructor(message: string, { status, reason, said = message, exitCode, cause }: { status: number; reason: string; said?: string; exitCode: ExitCode; cause?: unknown }) {
+  /** How long the server has asked to be left alone, by `Retry-After`. */
+  readonly retryAfterMs: number;
+  constructor(message: string, { status, reason, said = message, retryAfterMs = 0, exitCode, cause }: { status: number; reason: string; said?: string; retryAfterMs?: number; exitCode: ExitCode; cause?: unknown }) {
     super(message, exitCode, cause === undefined ? {} : { cause });
     this.status = status;
     this.reason = reason;
     this.said = said;
+    this.retryAfterMs = retryAfterMs;
   }
 }
 
@@ -44,6 +47,14 @@ export function isPassing(error: unknown): boolean {
   if (!(error instanceof KubernetesFailure)) return error instanceof DeadlineExceeded;
   if (hasTwoBudgets(error)) return false;
   return error.status === 0 || error.status >= 500 || (error.status === 429 && error.reason !== 'DisruptionBudget');
+}
+
+/** An undo must not sleep through its deadline because a server asks for minutes. */
+const longestPauseMs = 5_000;
+
+/** How long to wait before the next attempt, in milliseconds: `usualMs`, or longer if the server has asked for that. */
+export function pauseAfter(error: unknown, usualMs: number): number {
+  return Math.max(usualMs, error instanceof KubernetesFailure ? Math.min(error.retryAfterMs, longestPauseMs) : 0);
 }
 
 /** Whether an eviction is refused because more than one disruption budget is about the pod: a 500 each time, until one of them goes. */
@@ -77,8 +88,9 @@ export function inFewWords(error: unknown): string {
  * An answer that is not a success, in plain words.
  *
  * @param aheadMs how far the server's clock is ahead of this machine's
+ * @param retryAfter the header of that name; API servers give it in seconds
  */
-export function refusal(status: number, body: string, call: KubernetesCall, context: string, aheadMs = 0): KubernetesFailure {
+export function refusal(status: number, body: string, call: KubernetesCall, context: string, aheadMs = 0, retryAfter?: string): KubernetesFailure {
   const said = statusOf(body);
   const [cause] = said.details?.causes ?? [];
   // A patch takes no precondition: one that names another object's uid is an attempt to change the uid, and invalid (422).
@@ -87,7 +99,8 @@ export function refusal(status: number, body: string, call: KubernetesCall, cont
   const text = cause?.message && reason === 'DisruptionBudget' ? `${said.message} ${cause.message}` : (said.message ?? (body.trim().slice(0, 200) || 'no reason given'));
   const what = describe(call);
   const skew = skewInWords(aheadMs);
-  const failure = (message: string, exitCode: ExitCode = exitCodes.badInput): KubernetesFailure => new KubernetesFailure(message, { status, reason, said: text, exitCode });
+  const retryAfterMs = 1_000 * (Number(retryAfter) || 0);
+  const failure = (message: string, exitCode: ExitCode = exitCodes.badInput): KubernetesFailure => new KubernetesFailure(message, { status, reason, said: text, retryAfterMs, exitCode });
   switch (status) {
     case 401:
       return failure(notAccepted(context, `the token is wrong or has expired; log in again${skew === undefined ? '' : `. Mind that ${skew}`}`));

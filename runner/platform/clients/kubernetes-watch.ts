@@ -1,7 +1,7 @@
 import { messageOf, type Change, type Clock, type WatchedCollection, type WatchedObject, type WatchScope } from '../../core/index.ts';
 import { isAsNewAs, isNewer, snapshotOf, type Snapshot } from './kubernetes-check.ts';
 import type { KubernetesConnection, KubernetesRequest } from './kubernetes-connection.ts';
-import { inFewWords, KubernetesFailure } from './kubernetes-failure.ts';
+import { inFewWords, KubernetesFailure, pauseAfter } from './kubernetes-failure.ts';
 import { linesOf } from './kubernetes-lines.ts';
 import { listAll, pathOf, queryOf, resources } from './kubernetes-list.ts';
 
@@ -92,8 +92,10 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
   /** The stream that is open has made up for what it missed. */
   #whole = false;
   #why = '';
-  /** `items` are known to have been true then. */
+  /** When a list last agreed with `items`. For a large collection, that list has only one object. */
   #confirmedMs: number | undefined;
+  /** All of `items` are known to have been true then: a change that was missed happened later. */
+  #completeMs = 0;
   #checkedMs = Number.NEGATIVE_INFINITY;
   #checking = 0;
   #comparesAll = false;
@@ -175,6 +177,7 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
     let failures = 0;
     while (!this.#closed.signal.aborted) {
       const startMs = clock.now();
+      let failure: unknown;
       try {
         if (this.#listAgain) await this.#list();
         await this.#follow();
@@ -185,8 +188,9 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
         this.#why = inFewWords(error);
         this.#broken = true;
         failures += 1;
+        failure = error;
       }
-      await this.#nap(failures === 0 ? 0 : Math.min(retry.mostMs, retry.firstMs * 2 ** (failures - 1)));
+      await this.#nap(failures === 0 ? 0 : pauseAfter(failure, Math.min(retry.mostMs, retry.firstMs * 2 ** (failures - 1))));
     }
   }
 
@@ -208,11 +212,11 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
     const listed = await listAll(api, resources[collection], scope, shrink, { signal: this.#closed.signal });
     const found = new Map(listed.items.map((item) => [item.uid, item]));
     const first = this.#confirmedMs === undefined;
-    const notYetMs = this.#confirmedMs ?? askedMs;
+    const notYetMs = first ? askedMs : this.#completeMs;
     const seenMs = clock.now();
     this.#heard = listed.resourceVersion;
     this.#heardMs = seenMs;
-    this.#confirmedMs = askedMs;
+    this.#confirmedMs = this.#completeMs = askedMs;
     this.#listAgain = false;
     for (const before of [...this.items.values()]) {
       if (found.has(before.uid)) continue;
@@ -247,6 +251,8 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
     this.#check();
     try {
       for await (const line of linesOf(bytes)) this.#hear(JSON.parse(line) as RawEvent);
+      // The end of a stream arrives in order too, after all of its events.
+      this.#deliveredUpToNow();
     } finally {
       this.#stream = undefined;
       this.#whole = false;
@@ -261,6 +267,7 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
     }
     const seenMs = clock.now();
     this.#heardMs = seenMs;
+    this.#deliveredUpToNow();
     const { resourceVersion, uid } = object.metadata!;
     if (isNewer(resourceVersion, this.#heard)) this.#heard = resourceVersion;
     if (type === 'BOOKMARK') {
@@ -280,11 +287,14 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
     this.#tell({ before, after, notYetMs, seenMs, live: this.#whole });
   }
 
+  #deliveredUpToNow(): void {
+    if (this.#whole && this.#isLarge()) this.#completeMs = this.#notYetMs(this.#input.clock.now());
+  }
+
   /** As far back as a change that arrives now can have happened. */
   #notYetMs(seenMs: number): number {
-    const confirmedMs = this.#confirmedMs!;
-    if (!this.#whole) return Math.min(confirmedMs, seenMs);
-    return Math.max(confirmedMs, Math.min(seenMs - this.#lagMs, this.#presentMs));
+    if (!this.#whole) return Math.min(this.#completeMs, seenMs);
+    return Math.max(this.#completeMs, Math.min(seenMs - this.#lagMs, this.#presentMs));
   }
 
   #tell(change: Change<T>): void {
@@ -320,11 +330,14 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
   /** A real server sends bookmarks only after a change: silence is a stall, or a collection in which nothing happens. */
   #checkSilence(): void {
     const { api, clock, scope } = this.#input;
+    const askedMs = clock.now();
     this.#comparesAll = true;
     const conclude = (isQuiet: boolean): void => {
       this.#comparesAll = false;
-      if (isQuiet) this.#heardMs = clock.now();
-      else if (!this.#closed.signal.aborted) this.#distrust();
+      if (isQuiet) {
+        this.#heardMs = clock.now();
+        this.#completeMs = Math.max(this.#completeMs, askedMs);
+      } else if (!this.#closed.signal.aborted) this.#distrust();
     };
     snapshotOf(api, scope, 'all', { signal: this.#closed.signal, deadlineMs: checkDeadlineMs })
       .then((snapshot) => this.#catchesUp(snapshot))
@@ -368,6 +381,7 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
     if (large && !this.#whole && !(await this.#nap(replayMs))) return;
     const isConfirmed = await this.#catchesUp(snapshot);
     if (isConfirmed) this.#confirmedMs = Math.max(this.#confirmedMs!, askedMs);
+    if (isConfirmed && snapshot.complete) this.#completeMs = Math.max(this.#completeMs, askedMs);
     if (!stream || stream !== this.#stream || this.#closed.signal.aborted) return;
     if (isConfirmed) this.#whole = true;
     else this.#distrust();

@@ -23,8 +23,34 @@ const blocks = ['BlockPublicAcls', 'IgnorePublicAcls', 'BlockPublicPolicy', 'Res
 /** Smithy's trait of what is the whole body. */
 const body = (schema: unknown) => [schema, 16];
 
-/** Of S3 two calls. Loads the SDK: only when a bucket is watched. */
+/** Two calls of S3, each sent to the bucket's own region. The SDK is loaded only when a bucket is watched. */
 export async function connectS3(aws: AwsEnvironment, hooks: AwsHooks): Promise<S3Client> {
+  const clients = new Map([[aws.region, await connectInRegion(aws, hooks)]]);
+  const regions = new Map<string, string>();
+  return {
+    async access(bucket, signal) {
+      const asked = regions.get(bucket) ?? aws.region;
+      try {
+        return await clients.get(asked)!.access(bucket, signal);
+      } catch (error) {
+        const region = regionOf(error);
+        if (region === undefined || region === asked) throw error;
+        if (!clients.has(region)) clients.set(region, await connectInRegion({ ...aws, region }, hooks));
+        regions.set(bucket, region);
+        return clients.get(region)!.access(bucket, signal);
+      }
+    },
+    close: () => clients.forEach((client) => client.close()),
+  };
+}
+
+/** S3 refuses a request for a bucket of another region, with 301 or 400, and names that region. */
+function regionOf(error: unknown): string | undefined {
+  const region = (error as { $response?: { headers: Record<string, string> } } | undefined)?.$response?.headers['x-amz-bucket-region'];
+  return /^[a-z]+(-[a-z]+)+-\d+$/.test(region ?? '') ? region : undefined;
+}
+
+async function connectInRegion(aws: AwsEnvironment, hooks: AwsHooks): Promise<S3Client> {
   const { AwsRestXmlProtocol } = await import('@aws-sdk/core/protocols');
   const s3 = await connectDescribed(aws, hooks, { name: 's3', id: 'S3', namespace, protocol: AwsRestXmlProtocol, settings: { xmlNamespace: 'http://s3.amazonaws.com/doc/2006-03-01/' } });
   const getPolicy = s3.operation<{ Bucket: string }, { Policy?: string }>('GetBucketPolicy', { Bucket: inPath }, { Policy: body(text) }, ['GET', '/{Bucket}?policy']);

@@ -396,6 +396,7 @@ export class FakeAws {
     const groupsOf = (names: readonly string[]): FakeGroup[] => names.map((name) => this.groups.get(name)!);
     return {
       groups: async ({ names } = {}) => copyOf([...this.#past.told().groups.values()].filter(({ name }) => names?.includes(name) ?? true)),
+      failedRefresh: async () => undefined,
       /** Each group tries to launch from whatever template it has. */
       activities: async ({ group } = {}) => {
         if (group === undefined) throw new Error('there are too many groups to tell of all together in time');

@@ -202,6 +202,22 @@ describe('a watch of a Kubernetes collection', () => {
     await close();
   });
 
+  for (const bookmarks of [true, false]) {
+    it(`dates what a large watch missed while it stalled to before it happened, ${bookmarks ? 'with' : 'without'} bookmarks`, async () => {
+      const { clock, api, changes, close } = await setUp(1_200);
+      await clock.advance(10_000);
+      api.bookmarks = bookmarks;
+      await clock.advance(20_500);
+      api.stalled = true;
+      api.endless = true;
+      const atMs = clock.now();
+      api.put('pods', rawPod('web-777', { ready: false }));
+      await clock.advance(15_000);
+      assert.deepEqual(changes.map(({ after, notYetMs }) => [after?.name, notYetMs <= atMs, notYetMs >= atMs - 4_500]), [['web-777', true, true]]);
+      await close();
+    });
+  }
+
   it('opens a watch again with patience when the server ends it at once', async () => {
     const { clock, api, close } = await setUp();
     const before = api.requests.length;
