@@ -119,7 +119,12 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
         streams.push(state);
         const recorder = recordTo(journal, clock, name, state);
         const record = (window: RequestWindow): void => recorder.counted(window, answerOf(window));
-        const running = startOpenLoop({ sender, arrivals: arrivalsAt(perSecond), startAtMs: clock.now(), windowMs: everyMs, timeoutMs, clock, record, blind });
+        // The window with the unsent requests is recorded later. The run must not end as steady before that.
+        const missed = (fromMs: number, toMs: number): void => {
+          state.restart();
+          blind(fromMs, toMs);
+        };
+        const running = startOpenLoop({ sender, arrivals: arrivalsAt(perSecond), startAtMs: clock.now(), windowMs: everyMs, timeoutMs, clock, record, blind: missed });
         stoppers.push(async () => {
           await running.stop();
           recorder.finish();

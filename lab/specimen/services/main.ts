@@ -27,7 +27,7 @@ if (!make) {
 }
 
 /** As long as a kubelet's probe and linkerd's watch need to hear of it. */
-const drainMs = 1_500;
+const drainMs = 3_000;
 
 const { env } = process;
 const log = (line: string): void => void process.stdout.write(`${name}: ${line}\n`);
