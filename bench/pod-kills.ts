@@ -59,17 +59,22 @@ try {
 
 /** Plays controller and kubelet: each deleted pod is replaced at once, and its replacement is ready a second later. */
 async function replacePods(etcd: Etcd3): Promise<{ readonly span: { fromMs: number; toMs: number }; cancel(): Promise<void> }> {
-  const watcher = await etcd.watch().prefix('/registry/pods/shop/').only('delete').create();
+  const watcher = await etcd.watch().prefix('/registry/pods/shop/').only('put').create();
   const span = { fromMs: Infinity, toMs: 0 };
   const replacements: Promise<void>[] = [];
-  const replace = async (deployment: number, pod: number): Promise<void> => {
+  const replace = async (key: Buffer, pod: number): Promise<void> => {
+    const deployment = Number(/service-(\d+)/.exec(key.toString())![1]);
     span.fromMs = Math.min(span.fromMs, Date.now());
+    await etcd.delete().key(key);
     await touchPod(etcd, deployment, pod, false);
     await sleep(1_000);
     await touchPod(etcd, deployment, pod, true);
     span.toMs = Date.now() + 1_000;
   };
-  watcher.on('delete', ({ key }) => void replacements.push(replace(Number(/service-(\d+)/.exec(key.toString())![1]), size.podsOfEach + replacements.length)));
+  // The API server writes protobuf, and writes a pod only to mark it as deleted. What is written here is JSON.
+  watcher.on('put', ({ key, value }) => {
+    if (!value.toString().startsWith('{')) replacements.push(replace(key, size.podsOfEach + replacements.length));
+  });
   return {
     span,
     async cancel() {

@@ -12,6 +12,8 @@ export interface FollowInput extends ClusterHistoryInput {
 
 /** How often it is looked whether something was hit, in milliseconds. */
 const lookEveryMs = 100;
+/** A list by labels makes the API server read all pods of the namespace: for more workloads than this, one watch of them all is cheaper. */
+const mostWatchedApart = 4;
 
 /**
  * Follows what faults hit on Kubernetes, and what replaces it: its milestones are what waterfalls are made of. Where
@@ -29,7 +31,7 @@ export async function followCluster(input: FollowInput): Promise<() => void> {
   let ended = false;
 
   const follow = async (targets: readonly Target[]): Promise<void> => {
-    const wanted = new Map(targets.flatMap(needsOf).map((need) => [JSON.stringify(need), need]));
+    const wanted = new Map(merged(targets.flatMap(needsOf)).map((need) => [JSON.stringify(need), need]));
     const fresh = [...wanted].filter(([key]) => !followed.has(key));
     for (const [key] of fresh) followed.add(key);
     await Promise.all(fresh.map(([, need]) => open(need).catch((error: unknown) => note(`what was hit can't be followed on Kubernetes: ${messageOf(error)}`))));
@@ -98,6 +100,12 @@ function needsOf({ kind, namespace, workload, node }: Target): Need[] {
   if (kind === 'pod' || kind === 'workload') return namespace === undefined ? [] : [{ what: 'pods', namespace, workload }];
   // A node that is only drained goes on being ready.
   return node === undefined || kind === 'node' ? [] : [{ what: 'nodes' }];
+}
+
+function merged(needs: readonly Need[]): Need[] {
+  const workloads = new Map<string, Set<string | undefined>>();
+  for (const need of needs) if (need.what === 'pods') workloads.set(need.namespace, (workloads.get(need.namespace) ?? new Set()).add(need.workload));
+  return needs.map((need) => (need.what === 'pods' && workloads.get(need.namespace)!.size > mostWatchedApart ? { ...need, workload: undefined } : need));
 }
 
 /** The labels of a workload's pods, so that no more than those have to be watched. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { clusterUnderTest } from '../e2e/cluster-under-test.ts';
-import { expectEnded, startFiredrill } from '../e2e/firedrill.ts';
+import { expectEnded, expectExit, startFiredrill } from '../e2e/firedrill.ts';
 import { witnessed } from '../witness/beside-witness.ts';
 
 describe('beside a witness, in the lab with Kubernetes', function () {
@@ -21,5 +21,21 @@ describe('beside a witness, in the lab with Kubernetes', function () {
     });
     expectEnded(1, args, ended);
     assert.deepEqual(cluster.runs.report().slos.filter(({ verdict }) => verdict === 'broken').map(({ probe }) => probe), ['served']);
+  });
+
+  it('a node that others cut off for less time than Kubernetes needs to notice is seen as an outage', async () => {
+    const node = await cluster.kubectl('get', 'pods', '-n', 'shop', '-l', 'app=web', '-o', 'jsonpath={.items[0].spec.nodeName}');
+    const onNode = (script: string) => expectExit(0, 'lab', 'exec', '--lab', cluster.lab, '--machine', node, '--', 'sh', '-c', script);
+    const cut = `nft 'add table inet cut; add chain inet cut in { type filter hook prerouting priority -500; policy drop; }'; sleep 6; nft delete table inet cut`;
+    const args = ['observe', '20s', '--drill', 'pod-kill', '--lab', cluster.lab, '--out', cluster.runs.path];
+    const ended = await witnessed({ lab: cluster.lab, runs: cluster.runs, drill: 'pod-kill' }, async () => {
+      const running = startFiredrill(args);
+      await running.says(/phase: measure|nothing is broken by firedrill/);
+      await onNode(cut);
+      return running.ended;
+    });
+    expectEnded(0, args, ended);
+    const outages = cluster.runs.report().probes.find(({ name }) => name === 'pods')!.streams.flatMap((stream) => stream.outages);
+    assert.ok(outages.length > 0, cluster.runs.report().verdict.headline);
   });
 });

@@ -65,6 +65,17 @@ describe('the history of a cluster', () => {
     await close();
   });
 
+  it('watches the namespace once where many of its workloads are hit', async () => {
+    const others = ['a', 'b', 'c', 'd'].map((name) => podTarget(`${name}-1`, { workload: `deployment/${name}`, node: 'node-1' }));
+    const { clock, api, hits, told, close } = await setUp({ planned: [web1, ...others] });
+    hits.push(web1, ...others);
+    api.put('pods', rawPod('web-1', { terminating: true }));
+    await clock.advance(200);
+    assert.deepEqual(api.lists().filter(({ resource, accept }) => resource === 'pods' && accept === undefined).map(({ query }) => query?.['labelSelector']), [undefined]);
+    assert.deepEqual(told(), ['pod web-1 ready', 'endpoint web-1 ready', 'pod web-1 terminating']);
+    await close();
+  });
+
   it('tells once of each reason for which a new pod waits, as Kubernetes gives it', async () => {
     const { clock, api, hits, milestones, close } = await setUp();
     hits.push(web1);
