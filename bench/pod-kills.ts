@@ -47,7 +47,8 @@ try {
   writeFileSync(drillFile, JSON.stringify(drill));
   const replacing = await replacePods(server.store);
   const preload = `data:text/javascript,${encodeURIComponent(stopwatch(lateFile))}`;
-  const { stdout } = await promisify(execFile)(process.execPath, ['--import', preload, main, 'run', drillFile, '--env', environmentFile, '--out', join(folder, 'runs'), '--yes', '--json'], { maxBuffer: 2 ** 28 }).finally(() => replacing.cancel());
+  const { stdout } = await promisify(execFile)(process.execPath, ['--import', preload, main, 'run', drillFile, '--env', environmentFile, '--out', join(folder, 'runs'), '--yes', '--json'], { maxBuffer: 2 ** 28 });
+  await replacing.cancel();
   process.stdout.write(`${(JSON.parse(stdout) as JudgedRun).verdict.headline}\n`);
   const late = readFileSync(lateFile, 'utf8').trim().split('\n').map((line) => line.split(' ').map(Number) as [number, number]);
   const whilePodsChanged = late.filter(([atMs, lateMs]) => atMs + lateMs >= replacing.span.fromMs && atMs <= replacing.span.toMs);
