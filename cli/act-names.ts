@@ -1,6 +1,6 @@
 import type { Entry } from '../runner/journal/index.ts';
 
-/** Calls what a run does by its name, such as `fault zone` or `response shift`, once it was told the entries of its journal. */
+/** Names a run's actions, such as `fault zone` or `response shift`, from the journal entries it has been given. */
 export class ActNames {
   readonly #responses = new Set<string>();
 

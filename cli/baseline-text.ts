@@ -4,9 +4,9 @@ import { visible } from '../reports/words/untrusted.ts';
 import { count, measuredTime, time } from '../runner/core/index.ts';
 
 /**
- * What recovery took when a baseline was made, for the terminal. Pure, and ends in a newline; empty when there is no time in it.
+ * How long recovery took when a baseline was made, for the terminal. Pure, and ends in a newline; empty when it has no times.
  *
- * @param columns how many characters a line of the terminal has; undefined where there is none
+ * @param columns the terminal's width; undefined without a terminal
  */
 export function baselineText({ drills }: Baseline, columns?: number): string {
   const rows = Object.entries(drills).flatMap(([id, { times, runs, environment }]) =>

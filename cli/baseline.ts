@@ -16,19 +16,19 @@ const print = (line: string): void => void process.stdout.write(`${visibleLines(
 export interface UpdateOptions {
   readonly out: string;
   readonly baseline?: string;
-  /** Why runs are taken that a baseline is not made of. */
+  /** The reason for accepting runs that would otherwise be rejected. */
   readonly acceptRegression?: string;
 }
 
 /**
- * `firedrill baseline update`: makes what a gate measured the baseline for those to come. Only what was good is taken: runs that held,
- * were no slower than the baseline before, and are enough to compare with.
+ * `firedrill baseline update`: saves a gate's measurements as the baseline for later gates. Only good runs are accepted: they held,
+ * were no slower than the previous baseline, and there are enough of them to compare with.
  *
  * @param gate its name; the newest by default
- * @returns 4 when no run of it held, 3 when a drill was not taken
+ * @returns 4 when none of its runs held, 3 when a drill was rejected
  */
 export async function updateCommand(gate: string | undefined, { out, baseline: path, acceptRegression: why }: UpdateOptions): Promise<number> {
-  if (why?.trim() === '') throw new ExpectedError('--accept-regression is empty; say why, as the reason stays in the file');
+  if (why?.trim() === '') throw new ExpectedError('--accept-regression is empty; give a reason, which is saved in the file');
   const record = readRecord(out, gate);
   const target = path ?? record.baselinePath;
   const before = existsSync(target) ? readBaselineAt(target).drills : {};
@@ -38,7 +38,7 @@ export async function updateCommand(gate: string | undefined, { out, baseline: p
     const runs = record.runs.filter(({ drill }) => drill === id);
     const held = await heldRuns(runs, out);
     if (held.length === 0) {
-      print(`${id}: no run held, so there is nothing to take`);
+      print(`${id}: no run held, so there is nothing to save`);
       continue;
     }
     const next = drillBaseline(held, runs[0]!.measure);
@@ -49,12 +49,12 @@ export async function updateCommand(gate: string | undefined, { out, baseline: p
   }
   const ids = Object.keys(drills);
   if (ids.length === 0 && refused.length === 0) {
-    process.stderr.write(`no run of gate ${record.gate} held: the baseline stays as it was\n`);
+    process.stderr.write(`no run of gate ${record.gate} held: the baseline is unchanged\n`);
     return exitCodes.inconclusive;
   }
   if (ids.length > 0) for (const file of await updateBaseline(target, drills)) print(`${file}: ${ids.join(', ')} as measured by gate ${record.gate}; commit it`);
   if (refused.length === 0) return exitCodes.held;
-  process.stderr.write(`${visibleLines(`not taken: ${refused.join(', ')}; the baseline of ${refused.length === 1 ? 'it' : 'them'} stays as it was. If this is how it is to be from now on: firedrill baseline update --accept-regression "<why>"`)}\n`);
+  process.stderr.write(`${visibleLines(`not accepted: ${refused.join(', ')}; ${refused.length === 1 ? 'its' : 'their'} baseline is unchanged. To accept this as the new normal: firedrill baseline update --accept-regression "<why>"`)}\n`);
   return exitCodes.refused;
 }
 
@@ -66,7 +66,7 @@ function inWords({ notHeld, slower, tooFew }: Objections, runs: number): string[
   ];
 }
 
-/** Reasons stay in the file, those of before too: who reads it has to know what it is made of. */
+/** Reasons stay in the file, earlier ones included, so that readers know what went into the baseline. */
 function accepted(before: Baseline['drills'][string] | undefined, what: readonly string[], why: string | undefined): { accepted?: NonNullable<Baseline['drills'][string]['accepted']> } {
   const now = what.length > 0 && why !== undefined ? [{ on: new Date(realClock.wall()).toISOString().slice(0, 10), what: what.join('; '), why }] : [];
   const all = [...(before?.accepted ?? []), ...now];
@@ -80,7 +80,7 @@ async function heldRuns(runs: GateRecord['runs'], out: string): Promise<JudgedRu
 }
 
 /**
- * `firedrill baseline show`: what recovery took when the baseline was made.
+ * `firedrill baseline show`: how long recovery took when the baseline was made.
  *
  * @param source a file, a folder of files, or `main` for the file on that branch
  * @throws ExpectedError when there is none

@@ -3,7 +3,7 @@ import { checkCommand } from './check.ts';
 import { runGuarded } from './guarded.ts';
 
 /**
- * `firedrill check` without the other commands, which take longer to load than most histories to judge.
+ * `firedrill check` without the other commands, which take longer to load than most histories take to judge.
  *
  * @param words what follows `check`
  * @returns the exit code; undefined where the whole program is needed

@@ -9,11 +9,11 @@ interface CheckOption {
 
 /** The options of `firedrill check`. Those with a value have it in their flags. */
 export const checkOptions: readonly CheckOption[] = [
-  { flags: '--model <model>', says: 'what the operations are on; what the format says by default', choices: ['etcd', 'register', 'cas-register', 'kv'] },
-  { flags: '--initial <value>', says: 'what each register had at first, such as 0 for (cas-register 0) in Jepsen; nothing by default' },
-  { flags: '--format <format>', says: "of the file: firedrill's own, Jepsen's log or history, or the lines of porcupine's key-value tests", choices: ['auto', 'firedrill', 'jepsen', 'porcupine'], usual: 'auto' },
-  { flags: '--within <duration>', says: 'how long it may take; then the answer is unknown', usual: '60s' },
-  { flags: '--memory <size>', says: 'how much a search may remember, such as 512MB; then the answer is unknown', usual: '1GB' },
+  { flags: '--model <model>', says: 'the data model of the operations; by default it follows from the format', choices: ['etcd', 'register', 'cas-register', 'kv'] },
+  { flags: '--initial <value>', says: 'the initial value of each register, such as 0 for (cas-register 0) in Jepsen; empty by default' },
+  { flags: '--format <format>', says: "the file's format: firedrill's own, Jepsen's log or history, or the lines of porcupine's key-value tests", choices: ['auto', 'firedrill', 'jepsen', 'porcupine'], usual: 'auto' },
+  { flags: '--within <duration>', says: 'time limit, after which the answer is unknown', usual: '60s' },
+  { flags: '--memory <size>', says: 'memory limit of the search, such as 512MB, beyond which the answer is unknown', usual: '1GB' },
   { flags: '--svg <file>', says: 'draw the counterexample, when there is one' },
   { flags: '--json', says: 'print the findings as JSON' },
 ];
@@ -21,7 +21,7 @@ export const checkOptions: readonly CheckOption[] = [
 /**
  * Reads a plain call: one history, and options as they are listed.
  *
- * @returns undefined for all else, such as a mistake or `--help`, on which the whole program has something to say
+ * @returns undefined for anything else, such as a mistake or `--help`, which the full program handles
  */
 export function readCheckCall(words: readonly string[]): { readonly history: string; readonly options: CheckOptions } | undefined {
   const options: Record<string, string | boolean> = {};

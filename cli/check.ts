@@ -5,7 +5,7 @@ import { visibleLines } from './visible-lines.ts';
 
 export interface CheckOptions {
   readonly model?: 'etcd' | 'register' | 'cas-register' | 'kv';
-  /** What each register had at first. */
+  /** The initial value of each register. */
   readonly initial?: string;
   readonly format: 'auto' | 'firedrill' | 'jepsen' | 'porcupine';
   readonly within: string;
@@ -28,7 +28,7 @@ export async function checkCommand(path: string, options: CheckOptions): Promise
   if (options.svg !== undefined && broken?.counterexample) {
     const { counterexamplePicture } = await import('../reports/page/counterexample.ts');
     write(options.svg, counterexamplePicture(broken.counterexample));
-    if (options.json !== true) process.stdout.write(`${visibleLines(`drawn in ${options.svg}`)}\n`);
+    if (options.json !== true) process.stdout.write(`${visibleLines(`diagram written to ${options.svg}`)}\n`);
   }
   return { held: exitCodes.held, broken: exitCodes.broken, unknown: exitCodes.inconclusive }[overall(findings)];
 }
@@ -37,14 +37,14 @@ function judge(path: string, read: ReadHistory, { model, initial }: CheckOptions
   if (read.kind === 'unknown') return [{ check: 'linearizability', verdict: 'unknown', says: read.why }];
   if (read.kind === 'etcd') {
     if (model !== undefined && model !== 'etcd') throw new ExpectedError(`${path} is a history of etcd; --model ${model} is for one without revisions`);
-    if (initial !== undefined) throw new ExpectedError(`${path} is a history of etcd, which tells what was there at first; leave --initial out`);
+    if (initial !== undefined) throw new ExpectedError(`${path} is a history of etcd, which records its initial state; omit --initial`);
     return checkEtcd(read.history, budget);
   }
   if (model === 'etcd') throw new ExpectedError(`${path} has no revisions; give --model register, cas-register or kv`);
   return [judgePlain(read.operations, model ?? read.usual, budget, initial)];
 }
 
-/** What there is no record of (nobody watched, no lease) leaves the verdict on what there is as it is. */
+/** A check with no data (no watches, no leases) doesn't change the verdict of the others. */
 function overall(findings: readonly Finding[]): Finding['verdict'] {
   if (findings.some(({ verdict }) => verdict === 'broken')) return 'broken';
   return findings[0]!.verdict;

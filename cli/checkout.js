@@ -9,9 +9,9 @@ const reExported = /^export (\{[^}]*\}) from '([^']+)';$/gm;
 const doors = new Map();
 
 /**
- * The package is built without what its program doesn't use; a checkout loads whole files, and with a room's door all that is behind it.
- * With this it loads less: each import from a door becomes one from the files that have what it names, and of zod's messages in fifty languages,
- * which take as long to load as all else, only those that this program speaks.
+ * The package is built without unused code, but a checkout loads whole files, and a room's door loads everything behind it.
+ * This loads less: each import from a door is rewritten to import from the files that define its names. And of zod's fifty locales,
+ * which take as long to load as everything else together, only English is loaded.
  */
 export function loadLess() {
   module.registerHooks({
@@ -28,7 +28,7 @@ export function loadLess() {
 /**
  * @param {string} braces with the names in them
  * @param {URL} door
- * @returns {string | undefined} imports in as many lines; undefined where the door itself is needed
+ * @returns {string | undefined} imports on the same number of lines; undefined where the door itself is needed
  */
 function pastDoor(braces, door) {
   const files = behind(door);

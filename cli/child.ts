@@ -2,7 +2,7 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:os';
 
-/** This very program, to be started again: Node, its options, and the file that it runs. */
+/** The command that starts this program again: Node, its options, and the script. */
 export function thisProgram(): string[] {
   return [process.execPath, ...process.execArgv, process.argv[1]!];
 }
@@ -15,8 +15,8 @@ export interface ChildEnd {
 }
 
 /**
- * Waits until a process has ended and what it said was read. When `stop` aborts it is sent `signal` once, and waited for all
- * the same.
+ * Waits until a process has exited and its output has been read. When `stop` aborts, it is sent `signal` once and is still waited
+ * for.
  *
  * @throws the system's error when it could not be started
  */
@@ -32,7 +32,7 @@ export async function childEnd(child: ChildProcess, stop: AbortSignal, signal: N
   }
 }
 
-/** As shells have it: above 128 for what was killed. */
+/** As in shells: above 128 for a killed process. */
 export function exitNumber({ code, killedBy }: ChildEnd): number {
   return code ?? 128 + constants.signals[killedBy!];
 }

@@ -3,7 +3,7 @@ import type { RunBy } from '../runner/journal/index.ts';
 type Job = NonNullable<RunBy['ci']>;
 type Variables = Readonly<Record<string, string | undefined>>;
 
-/** Each CI system by the variables that it gives its jobs. Tekton gives none: deploy/ci/tekton-task.yaml sets them. */
+/** Detects each CI system by the variables it sets for its jobs. Tekton sets none: deploy/ci/tekton-task.yaml does. */
 const systems: readonly ((variables: Variables) => { name: string; job?: string | undefined; url?: string | undefined } | false)[] = [
   ({ GITHUB_ACTIONS, GITHUB_REPOSITORY: repository, GITHUB_WORKFLOW, GITHUB_JOB, GITHUB_SERVER_URL: server, GITHUB_RUN_ID: run }) =>
     GITHUB_ACTIONS === 'true' && { name: 'GitHub Actions', job: joined(repository, GITHUB_WORKFLOW, GITHUB_JOB), url: server && repository && run && `${server}/${repository}/actions/runs/${run}` },
@@ -15,7 +15,7 @@ const systems: readonly ((variables: Variables) => { name: string; job?: string 
   ({ ARGO_WORKFLOW_NAME, ARGO_NODE_ID, ARGO_TEMPLATE }) => !!(ARGO_WORKFLOW_NAME || ARGO_NODE_ID || ARGO_TEMPLATE) && { name: 'Argo Workflows', job: ARGO_WORKFLOW_NAME || ARGO_NODE_ID },
 ];
 
-/** The CI job that this process is part of; undefined outside of those that are known. */
+/** The CI job that this process is part of; undefined outside the known CI systems. */
 export function ciJob(variables: Variables): Job | undefined {
   for (const system of systems) {
     const found = system(variables);

@@ -10,13 +10,13 @@ import { undoAllFaults, say } from './undo-all-faults.ts';
 import { mask } from './secrets.ts';
 import { version } from './version.js';
 
-/** How often the harness is given a sign, and how long one that has lost its lock may take to undo. Milliseconds. */
+/** How often the harness gets a heartbeat, and how long a harness that lost its lock may take to undo. Milliseconds. */
 const signEveryMs = 5_000;
 const undoesWithinMs = 90_000;
 
 /**
- * `firedrill watchdog --secret`: the dead-man's switch of a run elsewhere, in a pod. It hears the harness by the renewals
- * of the environment's lock, and has its undo records from the Secret.
+ * `firedrill watchdog --secret`: the dead-man's switch of a run elsewhere, in a pod. It follows the harness through the renewals
+ * of the environment's lock, and reads its undo records from the Secret.
  *
  * @param name `<namespace>/<name>` of the Secret
  * @returns the exit code: 0 when nothing is left
@@ -35,7 +35,7 @@ export async function clusterWatchdog(name: string): Promise<number> {
   }
 }
 
-/** A harness that lives deletes the Secret itself. */
+/** A harness that is still alive deletes the Secret itself. */
 async function leaveToCluster(secret: SharedSecret): Promise<void> {
   const job = ownJob(process.env);
   if (!job) return;
@@ -58,10 +58,10 @@ async function watch(secret: SharedSecret): Promise<number> {
   try {
     await secret.markReady(sign());
     signs = setInterval(() => {
-      secret.markReady(sign()).catch((error: unknown) => say(`no sign could be given: ${messageOf(error)}`));
+      secret.markReady(sign()).catch((error: unknown) => say(`the heartbeat could not be sent: ${messageOf(error)}`));
     }, signEveryMs);
     say(`watching run ${shared.run}`);
-    // A lock that was broken or has run out says nothing of what the run has broken.
+    // A broken or expired lock says nothing about what the run has broken.
     if ((await untilGone(lockStore(environment, world, realClock), shared.run, realClock, say)) === 'ended' && (await isUndone(secret))) return exitCodes.held;
   } finally {
     clearInterval(signs);
@@ -74,7 +74,7 @@ function sign(): string {
   return new Date(realClock.wall()).toISOString();
 }
 
-/** Whether a harness that has lost its lock undoes everything itself: it ends then, and is given some time for that. */
+/** Whether a harness that lost its lock undoes everything itself: it stops in that case, and gets some time to do so. */
 async function isUndone(secret: SharedSecret): Promise<boolean> {
   const untilMs = realClock.now() + undoesWithinMs;
   for (;;) {

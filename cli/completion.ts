@@ -7,10 +7,10 @@ import { catalogue } from '../scenarios/find.ts';
 const takeDrills = ['run', 'plan', 'approve', 'gate', 'validate', 'permissions', 'doctor', 'trend', 'during', 'observe'];
 
 /**
- * `firedrill completion`: what makes a shell complete commands, options and the names of drills, faults and probes, and files where
- * none of those fits.
+ * `firedrill completion`: a shell script that completes commands, options and the names of drills, faults and probes, and falls back
+ * to file names.
  *
- * @param program all commands: the script is made of them
+ * @param program all commands: the script is generated from them
  */
 export async function completionCommand(program: Command, shell: 'bash' | 'zsh'): Promise<ExitCode> {
   const commands = allBelow(program, '');

@@ -3,11 +3,11 @@ import { exitCodes, ExpectedError } from '../runner/core/index.ts';
 import type { Environment } from '../runner/environment/index.ts';
 
 /**
- * A platform of its own kind (a lab) needs no question; any other is broken only when a human, or --yes, says so.
+ * A lab needs no confirmation; any other platform is only broken once a human, or --yes, confirms.
  *
  * @param what what would be broken, for the human; ends in a newline
  * @param stop ends the question, as Ctrl-C does
- * @throws ExpectedError when nobody says so
+ * @throws ExpectedError when nobody confirms
  */
 export async function confirmBreaking(environment: Environment, { yes = false }: { readonly yes?: boolean }, what: string, stop?: AbortSignal): Promise<void> {
   if (yes || environment.enter) return;
@@ -17,11 +17,11 @@ export async function confirmBreaking(environment: Environment, { yes = false }:
 /**
  * Asks a human to type the environment's name.
  *
- * @param to what they do by it: `go on`
- * @param doing the same for who has no terminal: `breaking environment staging`
+ * @param to what typing it does: `go on`
+ * @param doing the same for the error when there is no terminal: `breaking environment staging`
  * @param what shown before; ends in a newline
  * @param stop ends the question, as Ctrl-C does
- * @throws ExpectedError when there is nobody to ask, they type something else, or leave by Ctrl-C or Ctrl-D
+ * @throws ExpectedError when there is nobody to ask, they type something else, or press Ctrl-C or Ctrl-D
  */
 export async function askForName(environment: Environment, to: string, doing: string, what = '', stop?: AbortSignal): Promise<void> {
   if (!process.stdin.isTTY || !process.stdout.isTTY) throw new ExpectedError(`${doing} needs a confirmation, and there is no terminal to ask on; nothing was done. Add --yes`);

@@ -24,14 +24,14 @@ export interface DoctorOptions {
 /**
  * `firedrill doctor`: whether the platform grants what drills need, and whether its environment file keeps them within bounds.
  *
- * @param drills names or paths; when empty, all of the catalogue that can be run on the platform
+ * @param drills names or paths; when empty, all catalogue drills that can run on the platform
  * @returns 0 when nothing is missing, 3 when something is
- * @throws ExpectedError when no platform is named, or it can't be asked; Refused when it is protected and TLS isn't verified
+ * @throws ExpectedError when no platform is named, or it can't be queried; Refused when it is protected and TLS isn't verified
  */
 export async function doctorCommand(drills: readonly string[], options: DoctorOptions): Promise<number> {
   const kinds = await loadKinds();
   const chosen = await chooseEnvironment(options);
-  if (!chosen) throw new ExpectedError('say which platform to check, with --env or --lab');
+  if (!chosen) throw new ExpectedError('specify the platform to check with --env or --lab');
   const scenarios = await drillsFor(drills, chosen.environment, kinds, options);
   const world = connect(chosen.environment, { version: version(), clock: realClock, mask, variables: process.env });
   try {
@@ -45,8 +45,8 @@ export async function doctorCommand(drills: readonly string[], options: DoctorOp
     for (const { says, fix } of unverified) process.stdout.write(`${visibleLines(`warning   TLS is not verified: ${says}; ${fix}`)}\n`);
     for (const line of unknown) process.stdout.write(`${visibleLines(`unknown   ${line}`)}\n`);
     if (drills.length === 0) process.stdout.write(visibleLines(`fits      ${await whatFits(chosen.environment, kinds, platformWords(options))}\n`));
-    process.stdout.write(`${checked} permissions checked, ${missing.length} missing; what is needed: firedrill permissions ${[...drills, ...(options.env === undefined ? [] : ['--env', options.env])].map(quoted).join(' ')}\n`);
-    // Those that mean to lose quorum would open the limits for all: whoever wants them names them.
+    process.stdout.write(`${checked} permissions checked, ${missing.length} missing; to see what is needed: firedrill permissions ${[...drills, ...(options.env === undefined ? [] : ['--env', options.env])].map(quoted).join(' ')}\n`);
+    // Drills that lose quorum on purpose would widen the limits for all drills, so they only count when named.
     const usual = drills.length > 0 ? scenarios : scenarios.filter(({ limits }) => limits.quorumLoss !== 'expected');
     process.stdout.write(await boundsOf(usual, { world, kinds, isGranted: missing.length === 0, file: chosen.file }));
     return absent.length + missing.length === 0 ? exitCodes.held : exitCodes.refused;
@@ -55,19 +55,19 @@ export async function doctorCommand(drills: readonly string[], options: DoctorOp
   }
 }
 
-/** In a line: which drills, and why not the others, is another command's. */
+/** One line only: another command lists the drills, and why the others don't fit. */
 async function whatFits(environment: Environment, kinds: Kinds, platform: readonly string[]): Promise<string> {
   const all = await fittingDrills(environment, kinds).catch((error: unknown) => {
     if (error instanceof ExpectedError) return messageOf(error);
     throw error;
   });
-  if (typeof all === 'string') return `which drills this platform can run can't be told: ${all}`;
+  if (typeof all === 'string') return `can't tell which drills this platform can run: ${all}`;
   const fitting = all.filter(({ fits }) => fits);
   const [first] = fitting;
-  return `this platform can run ${fitting.length} of the ${all.length} drills${first ? `, and ${first.name} is the one to begin with` : ''}; all of them: ${shellWords(['firedrill', 'list', 'drills', '--fits', ...platform])}`;
+  return `this platform can run ${fitting.length} of the ${all.length} drills${first ? `, and ${first.name} is the one to begin with` : ''}; to list them: ${shellWords(['firedrill', 'list', 'drills', '--fits', ...platform])}`;
 }
 
-/** What the environment file should add; empty where that is nothing. */
+/** What the environment file should add; empty if nothing. */
 async function boundsOf(scenarios: readonly Scenario[], { world, kinds, isGranted, file }: { world: World; kinds: Kinds; isGranted: boolean; file: string }): Promise<string> {
   const says = openLimits(world.environment);
   if (says === undefined) return '';

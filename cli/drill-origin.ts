@@ -10,7 +10,7 @@ import { version } from './version.js';
 const run = promisify(execFile);
 const deadlineMs = 30_000;
 
-/** The file that a drill is from, and the commit that it belongs to, where git tells one. */
+/** The drill's file and, if git knows it, the commit it belongs to. */
 export async function drillOrigin({ file, bytes, catalogueName }: DrillFile): Promise<DrillOrigin> {
   const sha256 = createHash('sha256').update(bytes).digest('hex');
   if (catalogueName !== undefined) return { path: catalogueName, sha256, commit: `firedrill ${version()}` };
@@ -18,7 +18,7 @@ export async function drillOrigin({ file, bytes, catalogueName }: DrillFile): Pr
 }
 
 /**
- * Only names and hashes are asked of git, and the file is hashed here: to compare files itself, git would run the filters and
+ * git is only asked for names and hashes, and the file is hashed here: to compare files itself, git would run the filters and
  * monitors that the repository's settings name.
  */
 async function commitOf(file: string, bytes: Buffer): Promise<Pick<DrillOrigin, 'path' | 'commit' | 'changed'> | undefined> {
@@ -30,7 +30,7 @@ async function commitOf(file: string, bytes: Buffer): Promise<Pick<DrillOrigin, 
   const listed = await git(top, 'ls-tree', '-z', '--full-tree', commit, '--', path);
   if (listed === undefined) return { path, commit };
   const [, committed] = /^\d+ blob ([0-9a-f]+)\t/.exec(listed) ?? [];
-  // Where git is set to write the line ends of Windows, the commit has the others.
+  // If git is set to write Windows line endings, the commit has Unix ones.
   const plain = Buffer.from(bytes.toString('latin1').replaceAll('\r\n', '\n'), 'latin1');
   return { path, commit, changed: ![bytes, plain].some((one) => blobId(one, format) === committed) };
 }
@@ -39,11 +39,11 @@ function blobId(bytes: Buffer, format: string): string {
   return createHash(format).update(`blob ${bytes.length}\0`).update(bytes).digest('hex');
 }
 
-/** What git says; undefined where it is not installed, or can't tell. */
+/** git's output; undefined if git is not installed or fails. */
 async function git(folder: string, ...args: string[]): Promise<string | undefined> {
-  // Those of a hook that started us name another repository.
+  // If a git hook started us, its variables point to another repository.
   const { GIT_DIR: _dir, GIT_WORK_TREE: _tree, GIT_INDEX_FILE: _index, ...variables } = process.env;
-  // What a partial clone lacks it would fetch, by the programs that its settings name.
+  // A partial clone would fetch missing objects, using programs named in its settings.
   const env = { ...variables, GIT_NO_LAZY_FETCH: '1', GIT_ALLOW_PROTOCOL: 'none', GIT_TERMINAL_PROMPT: '0' };
   const settings = ['--no-pager', '--no-replace-objects', '--no-optional-locks', '-c', 'core.fsmonitor=false', '-c', 'core.hooksPath=/dev/null'];
   try {

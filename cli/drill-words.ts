@@ -1,4 +1,4 @@
-/** Where its platform is, as the command line names it. */
+/** The platform, as named on the command line. */
 export interface NamedPlatform {
   readonly env?: string | undefined;
   readonly lab?: string | undefined;
@@ -9,7 +9,7 @@ export interface DrillWords {
   readonly drill: string;
   /** `name=value`, one for each parameter that is set. */
   readonly set: readonly string[];
-  /** Drawn by chance when left out. */
+  /** Random when omitted. */
   readonly seed?: number | undefined;
 }
 
@@ -17,7 +17,7 @@ export function platformWords({ env, lab }: NamedPlatform): string[] {
   return [...(env === undefined ? [] : ['--env', env]), ...(lab === undefined ? [] : ['--lab', lab])];
 }
 
-/** What `firedrill plan` and `firedrill run` are given behind their names. */
+/** The arguments of `firedrill plan` and `firedrill run`. */
 export function drillWords({ drill, set, seed }: DrillWords, platform: readonly string[], allowProtected: string | undefined): string[] {
   return [
     // A file may be called --env=other.yaml, and must not be taken for an option.

@@ -13,13 +13,13 @@ export interface ChosenDrill {
   readonly read: DrillFile;
 }
 
-/** What a user may say of a drill besides its name. */
+/** The options a user may give for a drill besides its name. */
 export interface DrillOptions {
   /** `name=value` texts, one for each parameter that is set. */
   readonly set?: readonly string[];
   readonly recoveryTimeout?: string | undefined;
   readonly undoTimeout?: string | undefined;
-  /** What the drill does about its faults is left out, to see what it is worth. */
+  /** Skips the drill's responses to its faults, to see what they are worth. */
   readonly withoutResponses?: boolean | undefined;
 }
 
@@ -33,7 +33,7 @@ export async function chooseDrill(source: string, kinds: Kinds, options: DrillOp
 }
 
 /**
- * Loads a drill whose file is read.
+ * Loads a drill whose file has been read.
  *
  * @throws ExpectedError, ScenarioError
  */

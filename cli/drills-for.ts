@@ -5,7 +5,7 @@ import { catalogue } from '../scenarios/find.ts';
 import type { Scenario } from '../scenarios/schema.ts';
 import { chooseDrill } from './drill.ts';
 
-/** The drills with these names or paths; without any, those of the catalogue that the environment can run, or all where it can run none. */
+/** The drills with these names or paths; by default, the catalogue drills that the environment can run, or all if it can run none. */
 export async function drillsFor(names: readonly string[], environment: Environment | undefined, kinds: Kinds, { set }: { readonly set: readonly string[] }): Promise<readonly Scenario[]> {
   const chosen = names.length > 0 ? names : await catalogue();
   const all = await Promise.all(chosen.map(async (name) => (await chooseDrill(name, kinds, { set })).scenario));

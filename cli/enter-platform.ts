@@ -6,10 +6,10 @@ import { stepInside, steppedInto } from './inside.ts';
 import { comeFirst } from './priority.ts';
 
 /**
- * Steps into the platform before anything else is loaded, where it can only be reached from inside, as a lab: what is loaded
- * outside is loaded once more inside, and takes longer than all else. Returns when this process is inside, or needn't be.
+ * Enters a platform that can only be reached from inside, such as a lab, before anything else is loaded: whatever is loaded
+ * outside is loaded again inside, and loading is the slowest part. Returns when this process is inside, or needn't be.
  *
- * @param measures whether what runs inside measures time: it goes before other processes then, which only outside may be asked for
+ * @param measures whether what runs inside measures time: it then gets a higher priority, which can only be requested outside
  * @param runsCommand whether it runs a command of the user's, which has to find the lab as with `lab exec`
  * @throws ExpectedError when there is no such platform
  */
@@ -22,7 +22,7 @@ export async function enterPlatform(options: { readonly env?: string; readonly l
   stepInside(chosen.environment, chosen.file);
 }
 
-/** Most files don't, and have no escapes in which it could hide: to look costs less than to load what reads them well. What is wrong with them is told by who does. */
+/** Most files have no `enter` and no escapes that could hide one, and a search is cheaper than loading the parser, which reports any errors later. */
 async function speaksOfEntering(file: string | undefined): Promise<boolean> {
   if (file === undefined) return false;
   try {

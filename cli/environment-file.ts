@@ -3,7 +3,7 @@ import { readEnvironment, type Environment } from '../runner/environment/index.t
 import { steppedInto } from './inside.ts';
 import { mask } from './secrets.ts';
 
-/** The platform that the user means, and the file that says so. */
+/** The platform that the user means, and the file that describes it. */
 export interface ChosenEnvironment {
   readonly environment: Environment;
   readonly file: string;
@@ -17,7 +17,7 @@ export interface ChosenEnvironment {
  */
 export async function chooseEnvironment({ env, lab }: { env?: string; lab?: string }): Promise<ChosenEnvironment | undefined> {
   if (env !== undefined && lab !== undefined) throw new ExpectedError('give --env or --lab, not both');
-  // From inside a lab its first process can't be seen: what was found out before stepping in stands.
+  // Inside a lab, its first process is invisible: use what was found before entering.
   const file = steppedInto() ?? (lab === undefined ? env : await fileOfLab(lab));
   return file === undefined ? undefined : { environment: await readEnvironment(file, { variables: process.env, mask }), file };
 }

@@ -17,12 +17,12 @@ export type FittingDrill = {
   readonly name: string;
   readonly title: string;
   readonly tags: readonly string[];
-  /** What it is told to break here, as `--set` takes it; left out where it needs nothing. */
+  /** The parameters that point it at this platform, as `--set` takes them; omitted if it needs none. */
   readonly set?: readonly string[];
 } & ({ readonly fits: true } | {
   readonly fits?: never;
   readonly reason: string;
-  /** What somebody types first to let it hit its targets, where nothing else is in the way. */
+  /** The commands that would let it hit its targets, if nothing else is in the way. */
   readonly allow?: readonly string[];
 });
 

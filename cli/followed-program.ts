@@ -3,17 +3,17 @@ import { createInterface } from 'node:readline';
 import { exitCodes, messageOf } from '../runner/core/index.ts';
 import { childEnd } from './child.ts';
 
-/** How many of its last lines a process that failed is quoted by. */
+/** How many of a failed process's last lines are quoted. */
 const mostSaid = 8;
 
 export interface EndedProgram {
   readonly code: number | null;
   readonly signal: string | null;
-  /** The last that it said on standard error. */
+  /** Its last lines on standard error. */
   readonly said: readonly string[];
 }
 
-/** Runs a program to its end, line by line. It is asked once to end when `stop` aborts, and waited for all the same. */
+/** Runs a program to its end, line by line. When `stop` aborts, it is signalled once and still waited for. */
 export async function followProgram([file = '', ...args]: readonly string[], { onOutput, onError }: { onOutput(line: string): void; onError(line: string): void }, stop: AbortSignal): Promise<EndedProgram> {
   const child = spawn(file, args, { stdio: ['ignore', 'pipe', 'pipe'] });
   const said: string[] = [];

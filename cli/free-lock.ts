@@ -4,7 +4,7 @@ import { freeDeadLock, lockStore, type LeftRun } from '../runner/recovery/index.
 import { mask } from './secrets.ts';
 import { version } from './version.js';
 
-/** Gives back the lock that a run died holding, where it can be reached from here: otherwise it ends by itself. Never throws. */
+/** Releases the lock that a run died holding, if it can be reached from here; otherwise it expires. Never throws. */
 export async function freeLockOf({ started }: Pick<LeftRun, 'started'>, note: (text: string) => void): Promise<void> {
   const world = connect(started.environment, { run: started.run, version: version(), clock: realClock, mask, variables: process.env });
   try {

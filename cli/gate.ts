@@ -34,7 +34,7 @@ export interface GateOptions extends PlatformWords {
   readonly allowProtected?: string;
 }
 
-/** What is to be run, all of it looked at before anything is broken. */
+/** What will run, all validated before anything is broken. */
 interface Prepared {
   readonly chosen: ChosenSuite;
   readonly drills: readonly LoadedDrill[];
@@ -43,7 +43,7 @@ interface Prepared {
 }
 
 /**
- * `firedrill gate`: runs the drills of a suite, compares what recovery took with a baseline, and says whether a change may go on.
+ * `firedrill gate`: runs the drills of a suite, compares recovery times with a baseline, and says whether a change may proceed.
  *
  * @param what a suite, or drills by their names or paths
  * @returns the exit code: the worst of all
@@ -56,7 +56,7 @@ export async function gateCommand(what: readonly string[], options: GateOptions)
   const own = drills.filter(({ drill }) => drill.environment === null);
   const named = namedPlatforms(options, Object.keys(chosen.suite.environments));
   if (own.length > 0 && named.own.env === undefined && named.own.lab === undefined) {
-    // One lab for all of them: it has what the neediest needs.
+    // One lab for all of them, with every part that any of them needs.
     const needs = own.map(({ scenario }) => labFor(scenario, kinds));
     const has = (part: keyof LabParts): boolean => needs.some((need) => need[part] === true);
     return inOwnLab({ quiet: options.json === true, kubernetes: has('kubernetes'), specimen: has('specimen'), events: has('events') });
@@ -82,12 +82,12 @@ async function prepare(what: readonly string[], options: GateOptions, kinds: Kin
   return { chosen, drills: all.filter(({ drill }) => selected.includes(drill)), baseline, withinMs: withinOf(options) ?? suite.within };
 }
 
-/** Those that the options leave, in this order: what changed, by tag, and of what is left a shard. */
+/** The drills that the options select: by what changed, by tag, and then a shard of the rest. */
 async function select(all: readonly GateDrill[], { suite, file }: ChosenSuite, { changed, only, shard }: GateOptions): Promise<readonly GateDrill[]> {
   let selected = all;
   if (only.length > 0) selected = taggedWith(selected, only);
   if (changed !== undefined) {
-    if (file === undefined) throw new ExpectedError('--changed goes by gate.paths of a suite, and no suite was given; leave it out, or give a suite');
+    if (file === undefined) throw new ExpectedError("--changed uses a suite's gate.paths, and no suite was given; leave it out, or give a suite");
     const paths = await changedPaths(changed);
     const called = calledForBy(paths, suite.gate.paths, all);
     selected = selected.filter((drill) => called.includes(drill));
@@ -95,7 +95,7 @@ async function select(all: readonly GateDrill[], { suite, file }: ChosenSuite, {
   return shard === undefined ? selected : shardOf(selected, parseShard(shard));
 }
 
-/** Templates of CI systems that can't leave an option out say `none`. */
+/** CI templates that can't omit an option pass `none`. */
 function isNone(value: string | undefined): value is undefined | 'none' {
   return value === undefined || value === 'none';
 }
@@ -130,7 +130,7 @@ async function run({ chosen, drills, baseline, withinMs }: Prepared, platforms: 
     failFast: options.failFast === true,
     withinMs,
     wholeWithinMs: suite.whole.within,
-    interrupt: interruptSignal('the run under way is still undoing; this ends by itself'),
+    interrupt: interruptSignal('the current run is still undoing its faults; firedrill will then exit'),
     onEvent(event) {
       output.onEvent(event);
       follow?.(event);

@@ -8,9 +8,9 @@ import { shellWords } from './shell-words.ts';
 import { version } from './version.js';
 
 /**
- * Does something on a platform, and where that is denied, adds to the error the commands that grant it.
+ * Does something on a platform, and if that is denied, adds the commands that grant the permissions to the error.
  *
- * @param drill as `firedrill permissions` takes it, with its environment; left out: a look at the platform is all that is needed
+ * @param drill as `firedrill permissions` takes it, with its environment; omitted when read access is enough
  */
 export async function orSayHowToGrant<T>(work: () => Promise<T>, environment: Environment, drill?: readonly string[]): Promise<T> {
   try {
@@ -22,12 +22,12 @@ export async function orSayHowToGrant<T>(work: () => Promise<T>, environment: En
   }
 }
 
-/** What an administrator types to give firedrill, as whom it is logged in, the rights of a drill or of a look: a line for each who denies them. */
+/** The commands with which an administrator grants firedrill's identity the rights for a drill, or read access: one per service that denied them. */
 export async function howToGrant(by: readonly Grantor[] = [], environment: Environment, drill?: readonly string[]): Promise<string[]> {
   if (by.length === 0) return [];
   const { aws, kubernetes } = await whoWeAre(environment);
-  const what = drill ? 'all that it needs' : 'a look at it';
-  return by.map((one) => `${what}, for whoever grants it: ${one === 'aws' ? atAws(aws, drill) : atKubernetes(kubernetes, environment, drill)}`);
+  const what = drill ? 'everything it needs' : 'read access';
+  return by.map((one) => `to grant ${what}: ${one === 'aws' ? atAws(aws, drill) : atKubernetes(kubernetes, environment, drill)}`);
 }
 
 export async function whoWeAre(environment: Environment): Promise<KnownAs> {
@@ -39,7 +39,7 @@ export async function whoWeAre(environment: Environment): Promise<KnownAs> {
   }
 }
 
-/** Who it is that the API server calls so. */
+/** The subject behind a user name from the API server. */
 export function subjectOf(user: string): Subject {
   const [, namespace, name] = /^system:serviceaccount:([^:]+):([^:]+)$/.exec(user) ?? [];
   return namespace === undefined || name === undefined ? { user } : { namespace, name };
@@ -50,7 +50,7 @@ function atKubernetes(user: string | undefined, { kubernetes }: Environment, dri
   if (drill) {
     // Only in its pod can firedrill find out by itself who it is.
     const account = kubernetes?.kubeconfig === inCluster && 'namespace' in subject ? ['--service-account', `${subject.namespace}/${subject.name}`] : [];
-    // Other than apply, this leaves what earlier drills were given.
+    // Unlike apply, this keeps what was granted for earlier drills.
     return `${shellWords(['firedrill', 'permissions', ...drill, ...account])} | kubectl auth reconcile -f -`;
   }
   const resources = nodeInventoryRules.flatMap(({ apiGroups: [group], resources: some }) => some.map((one) => (group === '' ? one : `${one}.${group}`)));
@@ -63,20 +63,20 @@ function atAws(arn = '', drill: readonly string[] | undefined): string {
   const printed = drill && shellWords(['firedrill', 'permissions', ...drill, '--only', 'iam', '--json']);
   const look = JSON.stringify(policyFor({ iam: lookActions }));
   const policy = printed ?? look;
-  // No command of IAM wants the path that a name may have; of a role its session doesn't tell it.
+  // No IAM command takes a name's path, and a role's session doesn't include it.
   const [, user] = /:user\/(?:.*\/)?([^/]+)$/.exec(arn) ?? [];
   const [, role] = /:assumed-role\/([^/]+)/.exec(arn) ?? [];
-  if (/:root$/.test(arn)) return `nobody in this account can: these are the credentials of its root user, which only policies of the organization hold back. Use a role, with the policy of: ${policy}`;
+  if (/:root$/.test(arn)) return `nobody in this account can: these are the credentials of its root user, which only policies of the organization can restrict. Use a role, with this policy: ${policy}`;
   const [, permissionSet] = /^AWSReservedSSO_(.+)_[0-9a-f]+$/.exec(role ?? '') ?? [];
-  if (permissionSet !== undefined) return `in IAM Identity Center, add to the permission set ${permissionSet} the policy of: ${policy}`;
+  if (permissionSet !== undefined) return `in IAM Identity Center, add this policy to the permission set ${permissionSet}: ${policy}`;
   const name = user ?? role;
-  if (name === undefined) return `give ${arn || 'these credentials'} the policy of: ${policy}`;
+  if (name === undefined) return `give ${arn || 'these credentials'} this policy: ${policy}`;
   const one = user === undefined ? 'role' : 'user';
   const words = ['aws', 'iam', `put-${one}-policy`, `--${one}-name`, name, '--policy-name', `firedrill-${drill ? nameOf(drill[0]!) : 'look'}`, '--policy-document'];
   return printed === undefined ? shellWords([...words, look]) : `${shellWords(words)} "$(${printed})"`;
 }
 
-/** Of a drill or its file: IAM takes letters, digits and few signs. */
+/** From a drill's name or file: IAM allows letters, digits and a few symbols. */
 function nameOf(drill: string): string {
   return drill.replace(/^.*\//, '').replace(/\.ya?ml$/, '').replaceAll(/[^\w+=,.@-]/g, '-').slice(0, 100);
 }

@@ -5,8 +5,8 @@ import { hideVariables, mask, maskStream } from './secrets.ts';
 import { visibleLines } from './visible-lines.ts';
 
 /**
- * Runs a command with what every one has around it: secrets are masked in all that it writes, a CI system finds no commands
- * there, it goes on when nobody can hear it any more, and what goes wrong is told.
+ * Runs a command with the guards that all commands share: secrets are masked in its output, a CI system finds no commands in it,
+ * it keeps going when nobody reads its output any more, and errors are reported.
  *
  * @returns its exit code, or that of the error
  */
@@ -17,7 +17,7 @@ export async function runGuarded(command: () => Promise<number>): Promise<number
     guardLog(stream);
   }
   surviveLostOutput({ output: process.stdout, errors: process.stderr });
-  // Without this Node itself would write, past the mask, and end with a code that means a broken SLO.
+  // Without this Node itself would print the error unmasked, and exit with a code that means a broken SLO.
   process.on('uncaughtException', (error) => process.exit(reportDefect(error)));
   try {
     return await command();
@@ -26,7 +26,7 @@ export async function runGuarded(command: () => Promise<number>): Promise<number
   }
 }
 
-/** Says what went wrong. A stack is for failures that nobody foresaw. */
+/** Reports an error. Only unexpected ones get a stack trace. */
 function report(error: unknown): number {
   const foreseen = error instanceof ExpectedError || (error instanceof Error && 'exitCode' in error);
   if (!foreseen) return reportDefect(error);
@@ -35,7 +35,7 @@ function report(error: unknown): number {
 }
 
 function reportDefect(error: unknown): number {
-  process.stderr.write(`firedrill: this is a defect of firedrill; please report it with the lines below\n`);
+  process.stderr.write(`firedrill: this is a bug in firedrill; please report it with the lines below\n`);
   process.stderr.write(`${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`);
   return exitCodes.inconclusive;
 }

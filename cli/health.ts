@@ -14,14 +14,14 @@ export interface HealthOptions {
 }
 
 /**
- * `firedrill health`: what the platform lacks to be healthy. Touches nothing.
+ * `firedrill health`: what keeps the platform from being healthy. Touches nothing.
  *
- * @returns 0 when it lacks nothing, 4 otherwise
- * @throws ExpectedError when no platform is named, or it can't be looked at; Refused when it is another one than the file names
+ * @returns 0 when it is healthy, 4 otherwise
+ * @throws ExpectedError when no platform is named, or it can't be read; Refused when it is not the one that the file names
  */
 export async function healthCommand(options: HealthOptions): Promise<number> {
   const chosen = await chooseEnvironment(options);
-  if (!chosen) throw new ExpectedError('say which platform to check, with --env or --lab');
+  if (!chosen) throw new ExpectedError('specify the platform to check with --env or --lab');
   const { environment } = chosen;
   const world = connect(environment, { version: version(), clock: realClock, mask, variables: process.env });
   try {

@@ -5,7 +5,7 @@ import type { Environment } from '../runner/environment/index.ts';
 import { findProgram } from './find-program.ts';
 import { userMarker, userName } from './who-runs.ts';
 
-/** Names the environment file to the program that has stepped in already: process numbers mean nothing inside. */
+/** Passes the environment file to the process that has already entered the platform: process ids mean nothing inside. */
 const marker = 'FIREDRILL_INSIDE';
 
 /** The environment file of the platform that this process has stepped into; undefined when it hasn't. */
@@ -14,8 +14,8 @@ export function steppedInto(): string | undefined {
 }
 
 /**
- * Tells later whether the platform whose namespaces this process has stepped into is over: its first process is gone, and
- * nobody else answers in there any more. Where that can't be seen, it never is.
+ * Returns a check for whether the platform that this process has entered has ended: its first process is gone, and nothing
+ * inside answers any more. Where that can't be seen, the check is always false.
  */
 export function watchPlatform(): () => boolean {
   const first = '/proc/1';
@@ -43,11 +43,11 @@ export function stepInside(environment: Environment, file: string): void {
   if (nsenter === undefined) throw new ExpectedError('nsenter is not installed; on Debian: apt-get install util-linux');
   const arguments_ = ['nsenter', '--preserve-credentials', '-t', String(enter.pid), '-U', '-n', '-m', `--wd=${process.cwd()}`, '--'];
   const again = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
-  if (!process.execve) throw new ExpectedError(`Node ${process.version} can't step into namespaces; use 22.19 or newer`);
-  // Inside, this user has another number, and the folder of its locks would have another name.
+  if (!process.execve) throw new ExpectedError(`Node ${process.version} can't enter namespaces; use 22.19 or newer`);
+  // Inside, this user has another uid, and the folder of its locks would have another name.
   const ownPlace = ownFolder('runtime', process.env);
-  // No proxy of the outside is to be had there. Nor does this process find itself in that /proc, by which a Node of several files finds
-  // its libraries: the loader takes this folder instead.
+  // No outside proxy is reachable there. And this process can't find itself in that /proc, which a dynamically linked Node needs to find
+  // its libraries: the loader uses this folder instead.
   const variables = { NO_PROXY: '*', no_proxy: '*', LD_ORIGIN_PATH: dirname(process.execPath), [marker]: resolve(file), [userMarker]: userName(), ...(ownPlace === undefined ? {} : { FIREDRILL_RUNTIME_DIR: ownPlace }) };
   process.execve(nsenter, [...arguments_, ...again], { ...process.env, ...variables });
 }

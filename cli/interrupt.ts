@@ -3,7 +3,7 @@ import { exitCodes, ExpectedError } from '../runner/core/index.ts';
 /**
  * Aborts at the first SIGINT or SIGTERM. Later ones change nothing: what was broken is being undone.
  *
- * @param meanwhile what people who send another are told
+ * @param meanwhile printed on each further signal
  */
 export function interruptSignal(meanwhile: string): AbortSignal {
   const controller = new AbortController();

@@ -11,7 +11,7 @@ export async function reportOf(...where: Parameters<typeof judgeRun>): Promise<{
   return { run: inWords(run), problems };
 }
 
-/** A run by its folder; undefined where it has left no journal that tells anything: it was refused, or died at once. */
+/** A run by its folder; undefined if it left no usable journal: it was refused, or died at once. */
 export async function judgedRun(folder: string): Promise<JudgedRun | undefined> {
   try {
     return (await reportOf(folder)).run;
@@ -21,7 +21,7 @@ export async function judgedRun(folder: string): Promise<JudgedRun | undefined> 
   }
 }
 
-/** The same of a run that this very firedrill has just made: it was judged by its own process, and that is read. */
+/** The same for a run that this firedrill has just started: its own process judged it, so its report is read. */
 export async function judgedJustNow(folder: string): Promise<JudgedRun | undefined> {
   try {
     return parseReport(await readFile(join(folder, 'report.json'), 'utf8'));
@@ -34,7 +34,7 @@ export async function judgedJustNow(folder: string): Promise<JudgedRun | undefin
 
 /**
  * @param text of a `report.json`
- * @throws what {@link isNoReport} knows
+ * @throws errors that {@link isNoReport} recognises
  */
 export function parseReport(text: string): JudgedRun {
   return reportSchema.parse(JSON.parse(text));

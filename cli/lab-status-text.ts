@@ -4,7 +4,7 @@ import { indentedTable, sentenceLines } from '../reports/words/columns.ts';
 /**
  * A lab at a glance, for people.
  *
- * @param columns how many characters a line of the terminal has; undefined where there is none
+ * @param columns the terminal's width; undefined without a terminal
  */
 export function labStatusText(status: LabStatus, columns?: number): string {
   const healthy = status.members.filter((member) => member.healthy).length;
@@ -18,8 +18,8 @@ export function labStatusText(status: LabStatus, columns?: number): string {
   ]);
   const sabotage = status.sabotage.filter((each) => each.on).map((each) => `sabotage ${each.name} is on: ${each.description}`);
   return [
-    ...sentenceLines(`lab ${status.name} is ${state} (timing ${status.timing}): ${healthy} of ${status.members.length} members of etcd are healthy`, columns),
-    ...sentenceLines(`etcd: ${status.etcd.program === null ? 'the one that is installed' : status.etcd.program}, ${status.etcd.version ?? 'which does not answer'}`, columns),
+    ...sentenceLines(`lab ${status.name} is ${state} (timing ${status.timing}): ${healthy} of ${status.members.length} etcd members are healthy`, columns),
+    ...sentenceLines(`etcd: ${status.etcd.program === null ? 'the installed one' : status.etcd.program}, ${status.etcd.version ?? 'not responding'}`, columns),
     ...sabotage.flatMap((line) => sentenceLines(line, columns)),
     ...indentedTable({ heads: ['member', 'zone', 'address', 'instance', 'state'], rows, spare: [[3, 'instance'], [2, 'address']] }, columns),
     ...(status.kubernetes ? kubernetesLines(status.kubernetes, columns) : []),
@@ -44,7 +44,7 @@ function kubernetesLines({ nodes, pods, whole, trouble, apiServer, specimen }: N
   ]);
   return [
     ...sentenceLines(`Kubernetes${specimen ? ' with the specimen' : ''} is ${whole ? 'healthy' : 'unhealthy'}: ${counts}${trouble === null ? '' : ` (${trouble})`}`, columns),
-    ...sentenceLines(`API server: kube-apiserver from ${apiServer.assets}, ${apiServer.version ?? 'which does not answer'}`, columns),
+    ...sentenceLines(`API server: kube-apiserver from ${apiServer.assets}, ${apiServer.version ?? 'not responding'}`, columns),
     ...indentedTable({ heads: ['node', 'zone', 'instance', 'state'], rows: nodeRows, spare: [[2, 'instance'], [1, 'in']] }, columns),
     ...indentedTable({ heads: ['pod', 'node', 'address', 'state'], rows: podRows, spare: [[2, 'address'], [1, 'on']] }, columns),
   ];

@@ -17,7 +17,7 @@ const printTable = (rows: Table['rows'], spare: Table['spare'] = []): void => ta
 /**
  * `firedrill lab …`: the platform in miniature, on this machine.
  *
- * @param ends is told the exit code of a command that was run inside
+ * @param ends receives the exit code of a command that was run inside
  */
 export function labCommand(ends: (exitCode: number) => void): Command {
   const command = new Command('lab').description('a small platform on this machine: real etcd behind an emulated AWS').exitOverride();
@@ -27,19 +27,19 @@ export function labCommand(ends: (exitCode: number) => void): Command {
       .command(nameAndArguments)
       .description(description)
       .exitOverride()
-      .option('--lab <name>', 'which lab; any number can be up at once', 'lab');
+      .option('--lab <name>', 'which lab; any number can run at once', 'lab');
 
-  add('up', 'start a lab; it stays until "lab down"')
+  add('up', 'start a lab; it runs until "lab down"')
     .addOption(new Option('--timing <profile>', 'fast: seconds where AWS takes minutes; aws: as measured in the field').choices(['fast', 'aws']).default('fast'))
-    .option('--kubernetes', 'with a Kubernetes cluster on machines of its own: three masters and six workers')
-    .option('--specimen', 'with Kubernetes, and on it linkerd on each worker and six services that call one another through it')
+    .option('--kubernetes', 'with a Kubernetes cluster on its own machines: three masters and six workers')
+    .option('--specimen', 'with Kubernetes, linkerd on each worker, and six services that call one another through it')
     .option('--events', 'with the specimen, and three brokers over which its services publish and consume events')
-    .option('--kube-assets <folder>', 'with --kubernetes: where kube-apiserver, kube-controller-manager and kube-scheduler are (1.26 or newer); when not given, KUBEBUILDER_ASSETS, the PATH, or else they are fetched')
-    .option('--ipv6', 'with IPv6 in its VPC, and a subnet that has nothing else: addresses and rules, and no packets')
-    .option('--etcd <program>', 'the etcd that its members run (3.4 or newer), with the etcdctl beside it; the installed one, when not given')
-    .option('--etcd-auth', 'with an etcd that wants a user and a password; both are in the environment file')
-    .option('--nats <program>', 'with --events: the nats-server that its brokers run (2.9 or newer); the installed one, when not given')
-    .option('--foreground', 'stay in the foreground; Ctrl-C ends it')
+    .option('--kube-assets <folder>', 'with --kubernetes: where kube-apiserver, kube-controller-manager and kube-scheduler are (1.26 or newer); by default they are taken from KUBEBUILDER_ASSETS or the PATH, or else downloaded')
+    .option('--ipv6', 'with IPv6 in its VPC, and an IPv6-only subnet: addresses and rules only, no traffic')
+    .option('--etcd <program>', 'the etcd that its members run (3.4 or newer), with the etcdctl next to it; the installed one by default')
+    .option('--etcd-auth', 'with an etcd that requires a user and a password; both are in the environment file')
+    .option('--nats <program>', 'with --events: the nats-server that its brokers run (2.9 or newer); the installed one by default')
+    .option('--foreground', 'stay in the foreground; Ctrl-C stops it')
     .action(up);
 
   add('status', 'show the state of a lab')
@@ -51,7 +51,7 @@ export function labCommand(ends: (exitCode: number) => void): Command {
       print(json ? JSON.stringify(status, null, 2) : labStatusText(status, terminalColumns(process.stdout)));
     });
 
-  add('down', 'end a lab; nothing of it is left').action(async ({ lab }: LabOption) => {
+  add('down', 'stop a lab and remove everything in it').action(async ({ lab }: LabOption) => {
     const { labDown } = await import('../lab/index.ts');
     await labDown(lab);
     print(`lab ${lab} is down`);
@@ -70,7 +70,7 @@ export function labCommand(ends: (exitCode: number) => void): Command {
       const { labLogs } = await import('../lab/index.ts');
       for await (const text of labLogs(lab, machine, { follow })) {
         process.stdout.write(text);
-        // Following has no end of its own.
+        // Following never ends by itself.
         if (process.stdout.errored) break;
       }
     });
@@ -81,13 +81,13 @@ export function labCommand(ends: (exitCode: number) => void): Command {
   add('reset', 'reset a lab: no sabotage, every member healthy').action(async ({ lab }: LabOption) => {
     const { labReset } = await import('../lab/index.ts');
     const { replaced, rebuilt, tookMs } = await labReset(lab);
-    const what = rebuilt ? 'etcd was made anew and is empty' : replaced.length > 0 ? `replaced: ${replaced.join(', ')}` : 'nothing to replace';
+    const what = rebuilt ? 'etcd was rebuilt and is empty' : replaced.length > 0 ? `replaced: ${replaced.join(', ')}` : 'nothing to replace';
     print(`lab ${lab} is healthy again after ${roughTime(tookMs)} (${what})`);
   });
 
   command
     .command('list')
-    .description('list the labs that are up')
+    .description('list the running labs')
     .exitOverride()
     .option('--json', 'as JSON')
     .action(async ({ json }: { json?: boolean }) => {
@@ -102,8 +102,8 @@ export function labCommand(ends: (exitCode: number) => void): Command {
 }
 
 /**
- * Runs a program in front of the user. Not by execve, which would be simpler: Node has made the standard streams
- * non-blocking by then, and most programs lose output on such.
+ * Runs a program attached to the user's terminal. Not by execve, which would be simpler: Node has made the standard streams
+ * non-blocking by then, and most programs lose output on such streams.
  *
  * @returns its exit code
  */
@@ -146,13 +146,13 @@ async function up({ lab: name, timing, events = false, specimen = events, kubern
     const lab = await labForCaller({ name, timing, kubernetes, specimen, events, kubeAssets, ipv6, etcd, etcdAuth, nats, environmentFile: environmentFileOf(name), onProgress: print, signal: interrupt.signal });
     print(`environment file: ${lab.environmentFile}`);
     if (!foreground) return await lab.stay();
-    print('Ctrl-C ends it');
+    print('Ctrl-C stops it');
     const interrupted = new Promise<boolean>((resolve) => interrupt.signal.addEventListener('abort', () => resolve(true)));
     if (interrupt.signal.aborted || (await Promise.race([interrupted, lab.ended.then(() => false)]))) {
       await lab.end();
       return print(`lab ${name} is down`);
     }
-    throw new ExpectedError(`lab ${name} was ended by somebody else`, exitCodes.interrupted);
+    throw new ExpectedError(`lab ${name} was stopped by someone else`, exitCodes.interrupted);
   } finally {
     for (const signal of signals) process.off(signal, onSignal);
   }

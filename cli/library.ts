@@ -11,13 +11,13 @@ export type { Entry } from '../runner/journal/index.ts';
 export type { JudgedRun, JudgedSlo, VerdictValue } from '../runner/judging/index.ts';
 
 export interface DrillOptions {
-  /** The platform: an environment file. With neither this nor `lab`, `environments/default.yaml`, or a lab of its own where there is no such file. */
+  /** The platform: an environment file. With neither this nor `lab`, `environments/default.yaml`, or a temporary lab if there is no such file. */
   readonly environment?: string;
-  /** The name of a lab that is up. */
+  /** The name of a running lab. */
   readonly lab?: string;
   /** Values for the drill's parameters. */
   readonly parameters?: Readonly<Record<string, string | number | boolean>>;
-  /** Draws the same targets again on the same platform. */
+  /** Picks the same targets again on the same platform. */
   readonly seed?: number;
   /** Where runs are kept, with their reports: `runs` by default. */
   readonly out?: string;
@@ -25,7 +25,7 @@ export interface DrillOptions {
   readonly allowProtected?: string;
   /** Ends the run early: everything is undone, and the promise still resolves with its report. */
   readonly signal?: AbortSignal;
-  /** Hears of all that happens, as it happens: the entries of the run's journal. */
+  /** Called with each entry of the run's journal, as it happens. */
   onEntry?(entry: Entry): void;
 }
 
@@ -34,7 +34,7 @@ export interface DrillOptions {
  * nor the undoing. Nobody is asked for confirmation.
  *
  * @param drill its name in the catalogue, or the path of its file
- * @returns the run as it was judged, also when its SLOs are broken: what is in its `report.json`
+ * @returns the run as it was judged, even if its SLOs are broken: the content of its `report.json`
  * @throws ExpectedError when there was no run: bad input, or a refusal; `exitCode` says which, and nothing was touched
  */
 export async function runDrill(drill: string, options: DrillOptions = {}): Promise<JudgedRun> {
@@ -52,7 +52,7 @@ export async function runDrill(drill: string, options: DrillOptions = {}): Promi
   const { code, signal: killedBy, said } = await followProgram([...program, 'run', ...words, '--out', out, '--json', '--yes'], { onOutput, onError() {} }, signal);
   const judged = run === undefined ? undefined : await judgedJustNow(resolve(out, run));
   if (judged) return judged;
-  throw new ExpectedError(said.join('\n') || `firedrill ended with ${code ?? killedBy}, and said nothing`, exitCodeOf(code));
+  throw new ExpectedError(said.join('\n') || `firedrill exited with ${code ?? killedBy}, and printed nothing`, exitCodeOf(code));
 }
 
 function exitCodeOf(code: number | null): ExpectedError['exitCode'] {

@@ -28,7 +28,7 @@ export async function withStores<T>(options: LockOptions, work: (stores: readonl
   }
 }
 
-/** {@link recordsIn}, for people: of what another user has in their place they are told. */
+/** {@link recordsIn}, which also warns the user about locks held by another user. */
 export async function heldLocks(stores: readonly LockStore[]): Promise<{ store: LockStore; record: LockRecord }[]> {
   for (const store of stores) {
     const others = store.others?.();

@@ -22,10 +22,10 @@ export async function locksCommand(options: LocksOptions): Promise<number> {
     const { break: run } = options;
     if (run !== undefined) {
       const one = held.find(({ record }) => record.run === run);
-      if (!one) throw new ExpectedError(`run ${run} holds no lock here; firedrill locks shows those that are held`);
+      if (!one) throw new ExpectedError(`run ${run} holds no lock here; firedrill locks lists the current locks`);
       const { where } = one.store;
       await breakLock(one.store, run, realClock);
-      process.stdout.write(`broken: ${where}; what run ${run} may have left is undone by: firedrill recover ${quoted(one.record.folder)}\n`);
+      process.stdout.write(`broken: ${where}; to undo what run ${run} may have left: firedrill recover ${quoted(one.record.folder)}\n`);
       return exitCodes.held;
     }
     if (options.json) process.stdout.write(`${JSON.stringify(held.map(({ store, record }) => ({ ...record, where: store.where, state: stateOf(record) })), null, 2)}\n`);
@@ -49,13 +49,13 @@ type State = 'under way' | 'died' | 'over';
 
 function stateOf(record: LockRecord): State {
   if (isAlive(record, realClock)) return 'under way';
-  // What runs elsewhere is known by its renewals alone.
+  // A run on another machine is only known by its renewals.
   if (isOver(record, realClock)) return 'over';
   return record.host === hostname() ? 'died' : 'under way';
 }
 
 const wordsFor: Readonly<Record<State, (record: LockRecord) => string>> = {
   'under way': () => 'under way',
-  died: (record) => `died; the lock ends at ${new Date(endsAt(record)).toISOString()}`,
-  over: (record) => `died; the lock ended at ${new Date(endsAt(record)).toISOString()} and is free to be taken once nothing is left to undo`,
+  died: (record) => `died; the lock expires at ${new Date(endsAt(record)).toISOString()}`,
+  over: (record) => `died; the lock expired at ${new Date(endsAt(record)).toISOString()} and can be taken once nothing is left to undo`,
 };

@@ -1,11 +1,11 @@
 import type { Writable } from 'node:stream';
 
-/** What a stream says whose reader went away: `head` that has seen enough, a terminal that was closed. */
+/** The error codes of a stream whose reader went away: `head` has seen enough, or a terminal was closed. */
 const readerGone: ReadonlySet<string> = new Set(['EPIPE', 'EIO', 'ECONNRESET', 'ERR_STREAM_DESTROYED']);
 
 /**
- * Lets a command go on to its end when nobody can hear it any more: what it broke has to be undone and judged all the same. That a
- * reader went away is not worth a word; anything else, such as a full disk, is said once on the other stream.
+ * Lets a command finish when nobody reads its output any more: what it broke must still be undone and judged. A reader that
+ * went away is not reported; anything else, such as a full disk, is reported once on the other stream.
  */
 export function surviveLostOutput(streams: { readonly output: Writable; readonly errors: Writable }): void {
   const { output, errors } = streams;
@@ -17,7 +17,7 @@ export function surviveLostOutput(streams: { readonly output: Writable; readonly
   }
 }
 
-/** Takes what is written, as a stream does that has room, and says that it is done to whoever waits for it. */
+/** Discards what is written, like a stream with room to spare, and calls the callback. */
 function drop(_chunk: unknown, ...rest: unknown[]): boolean {
   const done = rest.find((each) => typeof each === 'function');
   if (done) process.nextTick(done);

@@ -13,17 +13,17 @@ if (major < 22 || (major === 22 && minor < 19)) {
   // Answered before anything else is loaded, the cache included: scripts ask this often.
   const { version } = await import('./version.js');
   process.stdout.on('error', () => {
-    // Who asked is gone.
+    // The reader is gone.
   });
   process.stdout.write(`${version()}\n`);
 } else if (!(await atOnce())) {
   const { runProgram } = await import('./program.ts');
   process.exitCode = await runProgram(args);
-  // All is done and written: a connection that hangs in a network that was cut must not keep this process for minutes.
+  // Everything is done and written: a connection that hangs in a network that was cut must not keep this process alive for minutes.
   setTimeout(() => process.exit(), 2_000).unref();
 }
 
-/** Does what needs little of the program, and is asked often. */
+/** Handles the frequent commands that need little of the program. */
 async function atOnce() {
   await enableCache();
   const exitCode = await answer(args[0], args.slice(1));
@@ -43,7 +43,7 @@ async function answer(command, words) {
   return command === 'validate' ? (await import('./validate-at-once.ts')).validateAtOnce(words) : undefined;
 }
 
-/** Whoever can write to it decides what runs here: Node's own choice, in the shared temporary folder, is anybody's. */
+/** Whoever can write to the cache controls what runs here, and Node's default, in the shared temporary folder, is open to anybody. */
 async function enableCache() {
   const { ownFolder } = await import('../runner/core/own-folder.js');
   const { NODE_COMPILE_CACHE: named } = process.env;

@@ -55,13 +55,13 @@ export async function inOwnLab({ quiet, ...parts }: LabParts & { readonly quiet:
     try {
       const arguments_ = [...process.execArgv, ...process.argv.slice(1), '--env', lab.environmentFile];
       const child = spawn(process.execPath, arguments_, { stdio: 'inherit', env: { ...process.env, [marker]: lab.name } });
-      // A terminal sends Ctrl-C to both of us; the child takes the second one it gets as the same wish.
+      // A terminal sends Ctrl-C to both of us; the child treats the second one as the same request.
       forward.add((signal) => child.kill(signal));
       const [code, killedBy] = (await once(child, 'exit')) as [number | null, NodeJS.Signals | null];
       return exitNumber({ code, killedBy });
     } finally {
       await lab.end();
-      say('the lab has ended');
+      say('the lab has been shut down');
     }
   } finally {
     for (const signal of signals) process.off(signal, onSignal);

@@ -13,10 +13,10 @@ export interface Held {
 }
 
 /**
- * Tells whether a run is that of somebody who works in this folder: its records are kept below it, or it is on the platform of its
+ * Tells whether a run belongs to this working directory: its records are kept below it, or it is on the platform of its
  * environment file.
  *
- * @param folders more of them: where runs are kept
+ * @param folders further folders where runs are kept
  */
 export async function ownRuns(...folders: readonly string[]): Promise<(held: Held) => boolean> {
   const lock = await lockHere();

@@ -2,7 +2,7 @@ import type { Inventory, Workload } from '../runner/core/index.ts';
 import type { Snapshot } from '../runner/forecast/index.ts';
 import type { Scenario } from '../scenarios/schema.ts';
 
-/** What drills may be about on a platform. */
+/** What drills can target on a platform. */
 export interface ThingsHere {
   readonly groups: Inventory['groups'];
   readonly services: Snapshot['services'];
@@ -16,20 +16,20 @@ type Values = Readonly<Record<string, string>>;
 /** Something that a drill may break, by the parameters that name it. */
 interface Choice {
   readonly values: Values;
-  /** It has one to spare, and somebody who makes up for it. */
+  /** It has a replica to spare, and a controller that replaces it. */
   readonly isGood: boolean;
 }
 
 /**
  * Values for the parameters by which a drill names what it breaks.
  *
- * @returns as `--set` takes them; none where the platform has what the drill names by itself, or nothing of its kind
+ * @returns as `--set` takes them; none if the platform has the drill's default target, or nothing of that kind
  */
 export function parametersHere({ parameters }: Pick<Scenario, 'parameters'>, { groups, services, workloads, namespaces }: ThingsHere): string[] {
   const isMeant = (namespace: string): boolean => namespaces?.includes(namespace) ?? !namespace.startsWith('kube-');
   const served = services.flatMap(({ namespace, name, ready, workloads: [workload, ...others] }): Choice[] =>
     workload === undefined ? [] : [{ values: { namespace, workload, service: name }, isGood: ready > 1 && others.length === 0 && isMeant(namespace) }]);
-  // The plan says that its Service is missing: that helps more than to hear that there is nothing of the drill's own names.
+  // The plan then says that its Service is missing, which helps more than hearing that the drill's default names match nothing.
   const unserved = workloads.map(({ namespace, name, ref, ready }): Choice => ({ values: { namespace, workload: ref, service: name }, isGood: ready > 1 && isMeant(namespace) }));
   const replaced = groups.map(({ name, desired }): Choice => ({ values: { 'auto-scaling-group': name }, isGood: desired > 1 }));
   return [[...served, ...unserved], replaced].flatMap((choices) => {

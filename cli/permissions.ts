@@ -14,7 +14,7 @@ export interface PermissionsOptions {
   readonly json?: boolean;
   readonly only?: 'kubernetes' | 'iam';
   readonly format?: IamFormat;
-  /** `<namespace>/<name>` of each that is given the roles. */
+  /** `<namespace>/<name>` of each service account to bind the roles to. */
   readonly serviceAccount?: readonly string[];
 }
 
@@ -22,9 +22,9 @@ const optional = 'Optional: iam:SimulatePrincipalPolicy on its own role or user,
 const tighter = 'This IAM policy is for any account and all resources, which makes it root on any instance that it may change. With --env <file> it is for the account, region and tags of an environment.';
 
 /**
- * `firedrill permissions`: the least roles of Kubernetes and the least IAM policies that drills need.
+ * `firedrill permissions`: the minimal Kubernetes roles and IAM policies that drills need.
  *
- * @param drills names or paths; when empty, all of the catalogue that can be run on the platform
+ * @param drills names or paths; when empty, all catalogue drills that can run on the platform
  */
 export async function permissionsCommand(drills: readonly string[], { set, json, only, env, format, serviceAccount = [] }: PermissionsOptions): Promise<number> {
   if (format && (json || only === 'kubernetes')) throw new ExpectedError(`--format ${format} is for the IAM policy alone; leave out ${json ? '--json' : '--only kubernetes'}`);
@@ -51,12 +51,12 @@ export async function permissionsCommand(drills: readonly string[], { set, json,
   return exitCodes.held;
 }
 
-/** As whom the cluster knows firedrill, so that what is printed gives it the rights. */
+/** firedrill's identity in the cluster, so that the printed bindings grant it the rights. */
 async function ourselves(environment: Environment | undefined): Promise<Subject[]> {
   if (!environment?.kubernetes) return [];
   const { kubernetes: user } = await whoWeAre({ name: environment.name, roles: {}, kubernetes: environment.kubernetes } as Environment);
   if (user !== undefined) return [subjectOf(user)];
-  process.stderr.write(`nobody is given these roles, as the cluster doesn't tell who firedrill is there: name its service account, with --service-account <namespace/name>\n`);
+  process.stderr.write(`these roles are not bound to anyone, as the cluster doesn't report firedrill's identity: name its service account with --service-account <namespace/name>\n`);
   return [];
 }
 

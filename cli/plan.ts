@@ -57,13 +57,13 @@ export async function planCommand(name: string, options: PlanOptions): Promise<n
   const { prepared, bounds, lock } = await orSayHowToGrant(() => orSayWhatFits(() => lookOnly({ scenario, kinds, environment, seed, allowProtected }, async (seen, world) => ({
     prepared: { ...seen, expects: await expects(seen) },
     bounds: await proposedBounds({ ...seen, scenarios: [scenario], world, kinds, seed }),
-    // What it refuses may be a right that reading the lock takes.
+    // The refusal may be about a permission that reading the lock needs.
     lock: seen.refusals.length === 0 ? await lockStanding(lockStore(environment, world, realClock), realClock) : { left: [] },
   })), here), environment, rights);
   const { plan, planHash: hash } = prepared;
   const leftHere = (await leftRuns(options.out, environment)).map(howToRecover);
   const refusals = [...(lock.onHold === undefined ? [] : [lock.onHold]), ...(leftHere.length > 0 ? leftHere : lock.left), ...prepared.refusals];
-  const warnings = [...(prepared.warnings ?? []), ...(lock.busy === undefined ? [] : [`it can't be run just now: ${lock.busy}`])];
+  const warnings = [...(prepared.warnings ?? []), ...(lock.busy === undefined ? [] : [`it can't be run right now: ${lock.busy}`])];
   const approval = await approvalState({ scenario, environment, planHash: hash, drill: { drill: name, set }, platform: platformWords(options), allowProtected, out: options.out });
   const powers = powersFor(scenario, kinds, environment);
   const approvalLine = approval.by === undefined ? `a second person has to approve it: ${approval.command}` : `approved by ${approval.by}`;
@@ -80,7 +80,7 @@ export async function planCommand(name: string, options: PlanOptions): Promise<n
   return refusals.length === 0 ? exitCodes.held : exitCodes.refused;
 }
 
-/** What the rights that a drill needs allow besides. */
+/** What else the rights that a drill needs would allow. */
 export function powersFor(scenario: Scenario, kinds: Kinds, environment: Environment): string[] {
   return powersOf(rightsOf([scenario], kinds, { environment, start: true }), environment);
 }
@@ -117,7 +117,7 @@ const ofEtcd = new Set(['etcdMembersDown', 'quorumLoss']);
 /**
  * The plan for people. Ends in a newline.
  *
- * @param columns how many characters a line of the terminal has; undefined where there is none
+ * @param columns the terminal's width; undefined without a terminal
  */
 export function planText(scenario: Scenario, environment: Environment, { plan, refusals, expects = [], untried = [], asks, powers = [], ...worth }: Pick<Prepared, 'plan' | 'refusals' | 'expects' | 'untried' | 'warnings' | 'unverified'> & { readonly asks?: string | undefined; readonly powers?: readonly string[] }, { seed, columns }: { readonly seed?: number | undefined; readonly columns: number | undefined }): string {
   const { blastRadius: radius, quorum } = plan;
@@ -125,7 +125,7 @@ export function planText(scenario: Scenario, environment: Environment, { plan, r
   const lines = [
     ...sentenceLines(`${scenario.title} (${scenario.name}) in ${environment.name}${seed === undefined ? '' : `, seed ${seed}`}`, columns),
     '',
-    ...(scenario.observe === undefined ? plan.faults.flatMap((fault) => faultLines(fault, columns)) : [`nothing is broken: it measures for ${formatDuration(scenario.observe)} what others do`]),
+    ...(scenario.observe === undefined ? plan.faults.flatMap((fault) => faultLines(fault, columns)) : [`nothing is broken: it measures what others do for ${formatDuration(scenario.observe)}`]),
     ...(plan.responses ? ['', 'what is done about it:', ...plan.responses.flatMap((response) => faultLines(response, columns))] : []),
     '',
     ...[
@@ -143,7 +143,7 @@ export function planText(scenario: Scenario, environment: Environment, { plan, r
   return `${visibleLines(lines.join('\n'))}\n`;
 }
 
-/** What is told of a plan, and what it is, beside each other. */
+/** A label and its value, side by side. */
 function factLines(what: string, says: string, columns: number | undefined): string[] {
   return tableLines({ rows: [[what.padEnd(13), says]] }, columns).flat();
 }

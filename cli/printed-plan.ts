@@ -8,7 +8,7 @@ export interface PrintedPlan {
   readonly warnings: readonly string[];
 }
 
-/** Undefined where it had nothing to print, or was cut off. */
+/** Undefined if it printed nothing, or was cut off. */
 export function readPrintedPlan(text: string): PrintedPlan | undefined {
   try {
     return JSON.parse(text) as PrintedPlan;

@@ -1,8 +1,8 @@
 import { constants, getPriority, setPriority } from 'node:os';
 
 /**
- * Has the system let this process go before others where it may: a harness that waits for a processor sees nothing, and
- * what it didn't see can't be held. An ordinary user may not, and then all is as it was.
+ * Raises this process's priority where allowed: a harness that waits for a CPU sees nothing, and what it didn't see can't
+ * be held. An ordinary user isn't allowed to, and then nothing changes.
  */
 export function comeFirst(): void {
   const wanted = constants.priority.PRIORITY_ABOVE_NORMAL;

@@ -30,19 +30,19 @@ export async function runProgram(args: readonly string[]): Promise<number> {
       await makeProgram(ends).parseAsync(args, { from: 'user' });
       return exitCode;
     } catch (error) {
-      // It has said what is wrong.
+      // Commander has already printed the error.
       if (error instanceof CommanderError) return error.exitCode === 0 ? exitCodes.held : exitCodes.badInput;
       throw error;
     }
   });
 }
 
-const envFromHelp = 'read the environment file, and the files beside it, as they are on this branch of git: for jobs that check out pull requests; none for the checkout';
+const envFromHelp = 'read the environment file, and the files next to it, from this git branch (for jobs that check out pull requests); none uses the checkout';
 
 /**
  * All commands, none of them loaded yet.
  *
- * @param ends is told the exit code of the command that ran
+ * @param ends receives the exit code of the command that ran
  */
 export function makeProgram(ends: (exitCode: number) => void): Command {
   const program = new Command('firedrill')
@@ -53,23 +53,23 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     .exitOverride();
 
   inheriting(program, 'run <drill>')
-    .description(`run a drill: its name in the catalogue, or a path; with neither --env nor --lab on the platform of ${usualEnvironmentFile}, or in a lab of its own where there is no such file`)
+    .description(`run a drill, by its catalogue name or path; without --env or --lab it runs on the platform of ${usualEnvironmentFile}, or in a temporary lab if there is no such file`)
     .option('--env <file>', 'the platform to run it on: an environment file')
     .option('--env-from <branch>', envFromHelp)
-    .option('--lab <name>', 'a lab that is up')
-    .option('--seed <number>', 'draws the same targets again on the same platform', wholeNumber('--seed'))
-    .option('--set <name=value>', 'sets a parameter of the drill (may be repeated)', collect, [])
-    .option('--recovery-timeout <duration>', "in place of the drill's own, such as 90s")
+    .option('--lab <name>', 'a running lab')
+    .option('--seed <number>', 'pick the same targets again on the same platform', wholeNumber('--seed'))
+    .option('--set <name=value>', 'set a parameter of the drill (may be repeated)', collect, [])
+    .option('--recovery-timeout <duration>', "override the drill's recovery timeout, such as 90s")
     .option('--undo-timeout <duration>', 'how long to keep trying to undo a fault before a human is called')
-    .option('--without-responses', 'leave out what the drill does about its faults (respond), to see what that is worth')
+    .option('--without-responses', "skip the drill's responses to its faults (respond), to see what they are worth")
     .option('--out <folder>', 'where runs are kept', 'runs')
-    .option('--json', "print the journal's lines in place of the progress")
+    .option('--json', "print the journal's lines instead of the progress")
     .option('--plan <hash>', 'run only the plan with this hash, as printed by firedrill plan; refused if anything has changed since')
-    .option('--approval <file>', "a second person's approval, as written by firedrill approve; by default it is looked for where approvals are kept")
+    .option('--approval <file>', "a second person's approval, as written by firedrill approve; by default it is read from the approvals folder")
     .option('--allow-protected <name>', 'the name of the environment, to break one that is protected')
     .option('--yes', 'do not ask before breaking something')
-    .option('--id <run>', 'what the run is called: its folder in --out; made from the time and the drill by default')
-    .option('--no-watchdog', 'start no watchdog: what a run that dies has left waits for firedrill recover')
+    .option('--id <run>', 'the name of the run and of its folder in --out; derived from the time and the drill by default')
+    .option('--no-watchdog', 'start no watchdog: if the run dies, its faults stay until you run firedrill recover')
     .action(async (drill: string, options) => {
       const { runCommand } = await import('./run.ts');
       ends(await runCommand(drill, options));
@@ -80,28 +80,28 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     .description('run a command, and measure what the platform goes through meanwhile: what is down, and for how long')
     .option('--env <file>', 'the platform: an environment file')
     .option('--env-from <branch>', envFromHelp)
-    .option('--lab <name>', 'a lab that is up')
+    .option('--lab <name>', 'a running lab')
     .option('--probe <probe>', "what to watch: 'http <url>', or a kind such as etcd-write (may be repeated); by default what suits the environment", collect, [])
     .option('--objective <objective>', "what must hold for clients, such as 'longestOutage: 5s' (may be repeated)", collect, [])
-    .option('--drill <drill>', 'takes probes and objectives from a drill, and the command in place of its faults')
-    .option('--set <name=value>', 'sets a parameter of the drill (may be repeated)', collect, [])
-    .option('--name <name>', 'what such runs are called, for history and compare; made from the command by default')
+    .option('--drill <drill>', 'use the probes and objectives of a drill, with the command instead of its faults')
+    .option('--set <name=value>', 'set a parameter of the drill (may be repeated)', collect, [])
+    .option('--name <name>', 'the name of these runs, for history and compare; derived from the command by default')
     .option('--out <folder>', 'where runs are kept', 'runs')
-    .option('--allow-protected <name>', 'the name of the environment, for one that is protected')
+    .option('--allow-protected <name>', 'the name of the environment, required if it is protected')
     .action(async (words: string[], options) => {
       const { duringCommand } = await import('./during/command.ts');
       ends(await duringCommand(words, options));
     });
 
   inheriting(program, 'observe <time>')
-    .description('watch the platform while others work: say at once what is down, and write a report after this time, such as 2h, or on Ctrl-C; breaks nothing')
+    .description('watch the platform while others work: report outages as they happen, and write a report after this time, such as 2h, or on Ctrl-C; breaks nothing')
     .option('--env <file>', 'the platform: an environment file')
-    .option('--lab <name>', 'a lab that is up')
+    .option('--lab <name>', 'a running lab')
     .option('--probe <probe>', "what to watch: 'http <url>', or a kind such as etcd-write (may be repeated); by default what suits the environment", collect, [])
     .option('--objective <objective>', "what must hold for clients, such as 'longestOutage: 5s' (may be repeated)", collect, [])
-    .option('--drill <drill>', 'takes probes and objectives from a drill, and none of its faults')
-    .option('--set <name=value>', 'sets a parameter of the drill (may be repeated)', collect, [])
-    .option('--name <name>', 'what such runs are called, for history and compare; observe by default')
+    .option('--drill <drill>', 'use the probes and objectives of a drill, without its faults')
+    .option('--set <name=value>', 'set a parameter of the drill (may be repeated)', collect, [])
+    .option('--name <name>', 'the name of these runs, for history and compare; observe by default')
     .option('--out <folder>', 'where runs are kept', 'runs')
     .action(async (time: string, options) => {
       const { observeCommand } = await import('./during/observe.ts');
@@ -112,13 +112,13 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     .description('show what a drill would hit and why that is safe; touches nothing')
     .option('--env <file>', 'the platform: an environment file')
     .option('--env-from <branch>', envFromHelp)
-    .option('--lab <name>', 'a lab that is up')
-    .option('--seed <number>', 'draws the same targets again on the same platform', wholeNumber('--seed'))
-    .option('--set <name=value>', 'sets a parameter of the drill (may be repeated)', collect, [])
-    .option('--without-responses', 'leave out what the drill does about its faults (respond), to see what that is worth')
-    .option('--out <folder>', 'where runs are kept: one that has left something broken there has to be recovered first', 'runs')
+    .option('--lab <name>', 'a running lab')
+    .option('--seed <number>', 'pick the same targets again on the same platform', wholeNumber('--seed'))
+    .option('--set <name=value>', 'set a parameter of the drill (may be repeated)', collect, [])
+    .option('--without-responses', "skip the drill's responses to its faults (respond), to see what they are worth")
+    .option('--out <folder>', 'where runs are kept; a run there that left something broken must be recovered first', 'runs')
     .option('--json', 'print the plan as JSON')
-    .option('--allow-protected <name>', 'the name of the environment, to see what would be in one that is protected')
+    .option('--allow-protected <name>', 'the name of the environment, to plan for one that is protected')
     .action(async (drill: string, options) => {
       const { planCommand } = await import('./plan.ts');
       ends(await planCommand(drill, options));
@@ -128,11 +128,11 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
 
   inheriting(program, 'approve <hash> [drill]')
     .usage('[options] [hash] <drill>')
-    .description("approve a plan that somebody else is to run: show it again, ask, and write the approval into a file; without a hash all plans of the drill; touches nothing")
+    .description("approve a plan for someone else to run: show it again, ask for confirmation, and write the approval to a file; without a hash, approve all plans of the drill; touches nothing")
     .option('--env <file>', 'the platform: an environment file')
-    .option('--lab <name>', 'a lab that is up')
-    .option('--set <name=value>', 'sets a parameter of the drill (may be repeated)', collect, [])
-    .option('--key <file>', 'sign it with this SSH key; the public key of one in your agent will do')
+    .option('--lab <name>', 'a running lab')
+    .option('--set <name=value>', 'set a parameter of the drill (may be repeated)', collect, [])
+    .option('--key <file>', 'sign it with this SSH key; for a key in your agent, its public key is enough')
     .option('--out <file>', "the file to write; by default in the environment's requireApproval.folder, or else in runs")
     .option('--allow-protected <name>', 'the name of the environment, for a plan in one that is protected')
     .option('--yes', 'do not ask before approving')
@@ -142,21 +142,21 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     });
 
   inheriting(program, 'gate <what...>')
-    .description('run a suite, or drills one after another, before a change: fails when an SLO breaks or recovery became slower; with neither --env nor --lab in one lab of its own')
-    .option('--env <file>', 'the platform to run it on: an environment file; once more as <name>=<file> for each environment that the suite names', collect)
+    .description('run a suite, or drills one after another, before a change: fails when an SLO breaks or recovery became slower; without --env or --lab it runs in one temporary lab')
+    .option('--env <file>', 'the platform to run it on: an environment file; repeat it as <name>=<file> for each environment that the suite names', collect)
     .option('--env-from <branch>', envFromHelp)
-    .option('--lab <name>', 'a lab that is up, or <name>=<lab>', collect)
-    .option('--repeat <number>', "how often each drill is run, in place of what the suite says", wholeNumber('--repeat', 1, 50))
+    .option('--lab <name>', 'a running lab, or <name>=<lab>', collect)
+    .option('--repeat <number>', "how many times each drill is run, overriding the suite", wholeNumber('--repeat', 1, 50))
     .option('--baseline <file>', 'compare recovery times with this: a file, a folder, main for the file as it is on that branch, or none')
     .option('--junit <file>', 'write all runs into one JUnit file')
-    .option('--fail-fast', 'run nothing more after the first drill that does not hold')
-    .option('--shard <which>', 'run the second of four parts: 2/4')
+    .option('--fail-fast', 'stop after the first drill that does not hold')
+    .option('--shard <which>', 'run one part of the drills, such as 2/4 for the second of four')
     .option('--only <tag>', 'run only drills with this tag (may be repeated: with any of them)', collect, [])
-    .option('--within <duration>', 'how long the whole gate may take, such as 90m: drills that have not begun by then are not run; by default as the suite says')
-    .option('--changed <range>', 'run only what the files changed in this range of git call for, by gate.paths of the suite')
-    .option('--seed <number>', 'draws the same targets again on the same platform', wholeNumber('--seed'))
+    .option('--within <duration>', "how long the whole gate may take, such as 90m: drills that have not begun by then are not run; the suite's limit by default")
+    .option('--changed <range>', "run only the drills that the suite's gate.paths selects for the files changed in this git range")
+    .option('--seed <number>', 'pick the same targets again on the same platform', wholeNumber('--seed'))
     .option('--out <folder>', 'where runs are kept', 'runs')
-    .option('--json', 'print a JSON object a line in place of text')
+    .option('--json', 'print one JSON object per line instead of text')
     .option('--allow-protected <name>', 'the name of the environment, to break one that is protected')
     .option('--yes', 'do not ask before breaking something')
     .action(async (what: string[], options) => {
@@ -166,7 +166,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
 
   inheriting(program, 'trust [file]')
     .description(`agree to the programs that an environment file runs, so that it needs no --env; by default ${usualEnvironmentFile}`)
-    .option('--revoke', 'take back all that you have agreed to for this file')
+    .option('--revoke', 'revoke everything you have agreed to for this file')
     .option('--yes', 'do not ask')
     .action(async (file: string | undefined, options) => {
       const { trustCommand } = await import('./trust/command.ts');
@@ -176,15 +176,15 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
   inheriting(program, 'init [file]')
     .description(`read a platform, and write its environment file: ${usualEnvironmentFile}, which is used when no other is named; touches nothing else`)
     .option('--etcd <address>', 'any member of an etcd cluster', collect)
-    .option('--cacert <file>', "the authority of its members' certificates, as for etcdctl")
+    .option('--cacert <file>', "the CA of its members' certificates, as for etcdctl")
     .option('--cert <file>', 'the client certificate')
     .option('--key <file>', 'its private key')
-    .option('--ssh [login]', 'how to log in to its machines, such as drills@; not needed when they are this one')
-    .option('--kubeconfig [file]', 'a Kubernetes cluster, by default that of kubectl')
-    .option('--context <name>', 'the context of the kubeconfig, where it has several')
-    .option('--aws [profile]', 'an AWS account, by a profile of the aws command')
-    .option('--region <region>', "the region there; by default the profile's")
-    .option('--name <name>', 'what the environment is called')
+    .option('--ssh [login]', 'how to log in to its machines, such as drills@; not needed when they all run on this machine')
+    .option('--kubeconfig [file]', 'a Kubernetes cluster, by default the one that kubectl uses')
+    .option('--context <name>', 'the context of the kubeconfig, if it has several')
+    .option('--aws [profile]', 'an AWS account, by its AWS CLI profile')
+    .option('--region <region>', "the AWS region; by default the profile's")
+    .option('--name <name>', 'the name of the environment')
     .action(async (file: string | undefined, options) => {
       const { initCommand } = await import('./init/command.ts');
       ends(await initCommand(file, options));
@@ -194,7 +194,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     .alias('whole')
     .description('check that the platform is healthy: etcd members healthy, groups as large as they should be, nodes and workloads ready; touches nothing')
     .option('--env <file>', 'the platform: an environment file')
-    .option('--lab <name>', 'a lab that is up')
+    .option('--lab <name>', 'a running lab')
     .option('--json', 'print it as JSON')
     .action(async (options) => {
       const { healthCommand } = await import('./health.ts');
@@ -203,22 +203,22 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
 
   inheriting(program, 'validate [drills...]')
     .description('check drills, suites and game days, by name, file or folder, without touching anything; the whole catalogue by default')
-    .option('--set <name=value>', 'sets a parameter of the drills (may be repeated)', collect, [])
+    .option('--set <name=value>', 'set a parameter of the drills (may be repeated)', collect, [])
     .action(async (drills: string[], options) => {
       const { validateCommand } = await import('./validate.ts');
       ends(await validateCommand(drills, options));
     });
 
   inheriting(program, 'import <files...>')
-    .description('write drills from experiments of Chaos Toolkit, LitmusChaos, Chaos Mesh or AWS FIS, and say line by line what could not be carried over')
-    .option('--to <folder>', 'where the drills go', 'drills')
+    .description('write drills from Chaos Toolkit, LitmusChaos, Chaos Mesh or AWS FIS experiments, and list line by line what could not be carried over')
+    .option('--to <folder>', 'where to write the drills', 'drills')
     .action(async (files: string[], options) => {
       const { importCommand } = await import('./import/command.ts');
       ends(await importCommand(files, options));
     });
 
   inheriting(program, 'report <run>')
-    .description("make a run's reports again from its journal: all of them, or one of a format")
+    .description("regenerate a run's reports from its journal, in all formats or in one")
     .option('--format <format>', 'only this one, such as html, json, markdown, junit, openmetrics or csv; printed unless --out names a file')
     .option('--out <path>', "where to write: a folder, the run's own by default; with --format a file")
     .action(async (folder: string, options) => {
@@ -233,7 +233,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
   program.addCommand(evidenceCommand(ends));
 
   const check = inheriting(program, 'check <history>')
-    .description('check whether a recorded history of operations is linearizable; one of etcd is also checked for watches, durability, stale reads, members and leases')
+    .description('check whether a recorded history of operations is linearizable; an etcd history is also checked for watches, durability, stale reads, members and leases')
     .action(async (history: string, options) => {
       const { checkCommand } = await import('./check.ts');
       ends(await checkCommand(history, options));
@@ -244,21 +244,21 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
   }
 
   inheriting(program, 'recover [run]')
-    .description('undo what a run that died has left broken: its name or folder; by default the newest that has left something')
-    .option('--env <file>', "the run's platform; what its own command named by default")
-    .option('--lab <name>', 'a lab that is up')
+    .description('undo what a dead run left broken, given its name or folder; by default the newest run that left something')
+    .option('--env <file>', "the run's platform; by default the one that its command named")
+    .option('--lab <name>', 'a running lab')
     .option('--sweep', 'without a journal: find everything on the platform that has ownership tags, whatever the run, and undo it')
     .option('--out <folder>', 'where runs are kept', 'runs')
-    .option('--json', 'print a JSON object a line in place of text')
+    .option('--json', 'print one JSON object per line instead of text')
     .action(async (run: string | undefined, options) => {
       const { recoverCommand } = await import('./recover.ts');
       ends(await recoverCommand(run, options));
     });
 
   inheriting(program, 'watchdog [run]')
-    .description('undo the faults of a run whose process is gone; started by run itself, which it hears on standard input')
+    .description('undo the faults of a run whose process is gone; firedrill run starts it, and stays in touch over standard input')
     .option('--env <file>', "the run's platform: an environment file")
-    .option('--lab <name>', 'a lab that is up')
+    .option('--lab <name>', 'a running lab')
     .option('--secret <namespace/name>', 'in a pod: the Secret with which the run shares its undo records')
     .action(async (folder: string | undefined, options) => {
       const { watchdogCommand } = await import('./watchdog.ts');
@@ -266,12 +266,12 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     });
 
   inheriting(program, 'stop')
-    .description('end the run that is under way, from any terminal or machine, and wait until everything is undone')
+    .description('stop the current run, from any terminal or machine, and wait until everything is undone')
     .option('--env <file>', 'the platform: an environment file; the one that is locked on this machine by default')
-    .option('--lab <name>', 'a lab that is up')
-    .option('--run <run>', 'only this run, whatever else is under way')
-    .addOption(new Option('--hold <reason>', 'also let nothing start in this environment, schedules and CI included, until --release').conflicts(['run', 'release']))
-    .addOption(new Option('--release', 'end a hold, and stop nothing').conflicts('run'))
+    .option('--lab <name>', 'a running lab')
+    .option('--run <run>', 'only this run, even if others are running')
+    .addOption(new Option('--hold <reason>', 'also block new runs in this environment, schedules and CI included, until --release').conflicts(['run', 'release']))
+    .addOption(new Option('--release', 'lift a hold, without stopping anything').conflicts('run'))
     .action(async (options) => {
       if (options.hold !== undefined) return ends(await (await import('./hold.ts')).holdCommand(options.hold, options));
       if (options.release) return ends(await (await import('./hold.ts')).releaseCommand(options));
@@ -280,11 +280,11 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     });
 
   inheriting(program, 'watch [run]')
-    .description('follow a run as it happens, by its name or folder; the newest by default. It only reads: any number may watch')
+    .description('follow a run as it happens, by its name or folder; the newest by default. It only reads, so any number of people can watch')
     .option('--out <folder>', 'where runs are kept', 'runs')
-    .option('--serve <port>', 'as a page for a screen on the wall, on this machine alone; 0 takes any free port', wholeNumber('--serve', 0, 65_535))
-    .option('--env <file>', "the run's platform, for the page's stop button: an environment file; needed where its lock is not on this machine")
-    .option('--lab <name>', 'a lab that is up')
+    .option('--serve <port>', 'serve it as a page for a wall display, on this machine only; 0 picks any free port', wholeNumber('--serve', 0, 65_535))
+    .option('--env <file>', "the run's platform, for the page's stop button: an environment file; needed if its lock is not on this machine")
+    .option('--lab <name>', 'a running lab')
     .option('--json', "print the journal's lines")
     .action(async (run: string | undefined, options) => {
       const { watchCommand } = await import('./watch/command.ts');
@@ -294,7 +294,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
   inheriting(program, 'locks')
     .description('show who holds the lock of an environment: one drill runs at a time')
     .option('--env <file>', 'the platform: an environment file; all that are locked on this machine by default')
-    .option('--lab <name>', 'a lab that is up')
+    .option('--lab <name>', 'a running lab')
     .option('--break <run>', 'take the lock away from this run, whose process is gone')
     .option('--json', 'print them as JSON')
     .action(async (options) => {
@@ -304,12 +304,12 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
 
   inheriting(program, 'permissions [drills...]')
     .description('print the minimal Kubernetes roles and IAM policy that drills need; touches nothing; by default for all drills that the platform can run')
-    .option('--env <file>', 'the platform: restricts them to its account, region, tags and namespaces')
-    .option('--service-account <namespace/name>', 'binds the roles to this one, in place of whom firedrill is there (may be repeated)', collect, [])
-    .option('--set <name=value>', 'sets a parameter of the drills (may be repeated)', collect, [])
-    .option('--json', 'as JSON in place of YAML')
-    .addOption(new Option('--only <part>', 'one of the two').choices(['kubernetes', 'iam']))
-    .addOption(new Option('--format <format>', 'the IAM policy alone, as it is applied').choices(['terraform', 'cloudformation']))
+    .option('--env <file>', 'the platform: restrict them to its account, region, tags and namespaces')
+    .option('--service-account <namespace/name>', "bind the roles to this service account instead of firedrill's current identity (may be repeated)", collect, [])
+    .option('--set <name=value>', 'set a parameter of the drills (may be repeated)', collect, [])
+    .option('--json', 'as JSON instead of YAML')
+    .addOption(new Option('--only <part>', 'print only one of the two').choices(['kubernetes', 'iam']))
+    .addOption(new Option('--format <format>', 'print only the IAM policy, ready to apply').choices(['terraform', 'cloudformation']))
     .action(async (drills: string[], options) => {
       const { permissionsCommand } = await import('./permissions.ts');
       ends(await permissionsCommand(drills, options));
@@ -318,8 +318,8 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
   inheriting(program, 'doctor [drills...]')
     .description('check that the platform grants the permissions that drills need, and list those that are missing; the whole catalogue by default')
     .option('--env <file>', 'the platform: an environment file')
-    .option('--lab <name>', 'a lab that is up')
-    .option('--set <name=value>', 'sets a parameter of the drills (may be repeated)', collect, [])
+    .option('--lab <name>', 'a running lab')
+    .option('--set <name=value>', 'set a parameter of the drills (may be repeated)', collect, [])
     .action(async (drills: string[], options) => {
       const { doctorCommand } = await import('./doctor.ts');
       ends(await doctorCommand(drills, options));
@@ -328,9 +328,9 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
   inheriting(program, 'list')
     .description('list all faults, probes or drills, with a line on each')
     .addArgument(new Argument('<faults|probes|drills>', 'what to list').choices(listable))
-    .option('--fits', 'of drills: which of them the platform can run, and why not the others; plans each, and touches nothing')
+    .option('--fits', "for drills: show which ones the platform can run, and why it can't run the others; plans each one and touches nothing")
     .option('--env <file>', 'with --fits: the platform: an environment file')
-    .option('--lab <name>', 'with --fits: a lab that is up')
+    .option('--lab <name>', 'with --fits: a running lab')
     .option('--json', 'print them as JSON')
     .action(async (what: Listable, options) => {
       const { listCommand } = await import('./reference/list.ts');
@@ -345,8 +345,8 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     });
 
   inheriting(program, 'schema')
-    .description('print the JSON Schema by which editors check and complete drills, environment files and others')
-    .addArgument(new Argument('[kind]', 'of which files').choices(schemaKinds).default('drill'))
+    .description('print the JSON Schema that editors use to check and complete drills, environment files and others')
+    .addArgument(new Argument('[kind]', 'the kind of file').choices(schemaKinds).default('drill'))
     .action(async (kind: SchemaKind) => {
       const { schemaCommand } = await import('./schema.ts');
       ends(await schemaCommand(kind));
@@ -365,7 +365,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     .option('--state <folder>', 'where the state of a schedule is kept, to show its next slots')
     .option('--out <folder>', 'where runs are kept', 'runs')
     .option('--env <file>', 'look at this platform as well: an environment file')
-    .option('--lab <name>', 'a lab that is up')
+    .option('--lab <name>', 'a running lab')
     .option('--json', 'print it as JSON')
     .action(async (options) => {
       const { statusCommand } = await import('./status/command.ts');
@@ -379,7 +379,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
   return program;
 }
 
-/** A sub-command that throws in place of ending the process, as the program does. */
+/** A sub-command that throws instead of ending the process, as the program does. */
 function inheriting(program: Command, nameAndArguments: string): Command {
   return program.command(nameAndArguments).exitOverride();
 }

@@ -39,7 +39,7 @@ export interface RecoverOptions {
  */
 export async function recoverCommand(name: string | undefined, options: RecoverOptions): Promise<number> {
   if (options.sweep) {
-    if (name !== undefined) throw new ExpectedError(`--sweep undoes what all runs have left: leave ${name} out, or --sweep`);
+    if (name !== undefined) throw new ExpectedError(`--sweep undoes what all runs have left: omit either ${name} or --sweep`);
     return sweepCommand(options);
   }
   const unseen = name === undefined ? await deadElsewhere(options) : [];
@@ -55,7 +55,7 @@ export async function recoverCommand(name: string | undefined, options: RecoverO
   return code;
 }
 
-/** What locks tell of dead runs whose journals are not among those in `--out`, each with what to do; nothing while one of those needs undoing. */
+/** What the locks reveal about dead runs whose journals aren't in `--out`, each with what to do; empty while a run in `--out` needs undoing. */
 async function deadElsewhere(options: RecoverOptions): Promise<string[]> {
   if ((await leftRuns(options.out)).length > 0) return [];
   const isOwn = options.env === undefined && options.lab === undefined ? await ownRuns(options.out) : () => true;
@@ -66,12 +66,12 @@ async function deadElsewhere(options: RecoverOptions): Promise<string[]> {
     });
   } catch (error) {
     if (!(error instanceof ExpectedError)) throw error;
-    process.stderr.write(`whether a run has died holding the lock can't be told: ${error.message}\n`);
+    process.stderr.write(`can't tell whether a run died holding the lock: ${error.message}\n`);
     return [];
   }
 }
 
-/** What runs elsewhere is known by its renewals alone. */
+/** A run on another machine is only known by its renewals. */
 function hasDied(record: LockRecord): boolean {
   return !record.undoing && !isAlive(record, realClock) && (record.host === hostname() || isOver(record, realClock));
 }
@@ -88,21 +88,21 @@ export async function recoverRun(run: LeftRun, options: Omit<RecoverOptions, 'ou
   const isNamed = options.env !== undefined || options.lab !== undefined;
   if (strange !== undefined && !isNamed) throw new ExpectedError(strange);
   if (open.length + leftovers.length === 0) {
-    // The lock is reached as the journal says, which may have come with a checkout.
+    // The journal says how to reach the lock, and the journal may have come with a checkout.
     const mayReach = strange === undefined && (!started.environment.lock?.lease || isOwnRecord(run.folder) || (await programsOf(started.environment)).length === 0);
     if (mayReach) await freeLockOf(run, (text) => void process.stderr.write(`${text}\n`));
     process.stdout.write(options.json ? '' : `run ${started.run} has left nothing to undo\n`);
-    if (run.missing.length > 0) process.stderr.write(`when it ended, not all that it had hit was back: ${visible(run.missing.join('; '))}\n`);
+    if (run.missing.length > 0) process.stderr.write(`when it ended, not everything it hit had recovered: ${visible(run.missing.join('; '))}\n`);
     return exitCodes.held;
   }
   const chosen = await chooseEnvironment(isNamed ? options : platformOf(run));
   if (!chosen) {
-    throw new ExpectedError(`run ${started.run} was made in environment ${started.environment.name}; name it with --env or --lab (it was: ${started.command})`);
+    throw new ExpectedError(`run ${started.run} ran in environment ${started.environment.name}; name it with --env or --lab (its command was: ${started.command})`);
   }
   const difference = differenceOf(chosen.environment, started.environment);
   if (difference !== undefined) {
     throw new ExpectedError(
-      `${chosen.file} is another platform than that of run ${started.run} (environment ${started.environment.name}): its ${difference}; nothing was touched`,
+      `${chosen.file} is not the platform of run ${started.run} (environment ${started.environment.name}): its ${difference}; nothing was touched`,
     );
   }
   if (!isNamed && steppedInto() === undefined) await requireMayRun({ ...chosen, record: run.folder, words: shellWords(['firedrill', 'recover', run.folder, '--env', chosen.file]) });
@@ -119,15 +119,15 @@ export async function recoverRun(run: LeftRun, options: Omit<RecoverOptions, 'ou
     },
   });
   if (left.length === 0) return exitCodes.held;
-  process.stderr.write(`run ${started.run}: a human is needed, then firedrill recover again\n`);
+  process.stderr.write(`run ${started.run}: a human is needed, then run firedrill recover again\n`);
   return exitCodes.notUndone;
 }
 
-/** Why what a run's journal says is not to be followed without a word from the user; undefined when it is this user's own. */
+/** Why a run's journal must not be followed without the user's consent; undefined when it is this user's own. */
 export function journalNotOurs(folder: string): string | undefined {
   const path = join(folder, journalFileName);
   const found = notOurs(path);
-  return found && `${path} ${found.why}, and could lead anywhere; if you trust it, name it and its platform: firedrill recover ${quoted(folder)} --env <file>`;
+  return found && `${path} ${found.why}, and could point anywhere; if you trust it, name it and its platform: firedrill recover ${quoted(folder)} --env <file>`;
 }
 
 /** Frees the lock that such a run may hold, among these. */
@@ -141,14 +141,14 @@ async function findRun(name: string | undefined, out: string): Promise<LeftRun |
   if (name !== undefined) {
     const folder = [join(out, name), name].find((one) => existsSync(join(one, journalFileName)));
     if (folder !== undefined) return readRun(folder);
-    throw new ExpectedError(`there is no run ${name} in ${out}, and ${name} is not the folder of a run; say where its runs are kept with --out`);
+    throw new ExpectedError(`there is no run ${name} in ${out}, and ${name} is not the folder of a run; specify where runs are kept with --out`);
   }
   const left = await leftRuns(out);
   const own = left.find(({ folder }) => journalNotOurs(folder) === undefined);
   if (own) return own;
   if (left[0]) throw new ExpectedError(journalNotOurs(left[0].folder)!);
   const newest = (await runNames(out)).find((run) => existsSync(join(out, run, journalFileName)));
-  if (newest === undefined) throw new ExpectedError(`there is no run in ${out}; say where they are kept with --out, or undo by the ownership tags on the platform with --sweep`);
+  if (newest === undefined) throw new ExpectedError(`there is no run in ${out}; specify where runs are kept with --out, or undo by the ownership tags on the platform with --sweep`);
   return readRun(join(out, newest));
 }
 

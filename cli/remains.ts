@@ -2,13 +2,13 @@ import { messageOf } from '../runner/core/index.ts';
 import type { World } from '../runner/platform/index.ts';
 import { deleteLeftSecrets, findLeftKeys, kubectl, type Swept } from '../runner/recovery/index.ts';
 
-/** Of more runs only the number is told. */
+/** Further runs are only counted. */
 const mostRuns = 10;
 
 /**
- * What dead runs have left that no fault has changed: Secrets of their watchdogs, which are deleted, and keys of their probes in etcd.
+ * What dead runs left behind apart from faults: their watchdogs' Secrets, which are deleted, and their probes' keys in etcd.
  *
- * @param isUndone whether all faults are: until then a watchdog may need its Secret
+ * @param isUndone whether all faults are undone: until then a watchdog may need its Secret
  * @returns what a human has to delete
  */
 export async function clearRemains(world: World, isUndone: boolean, say: (text: string, line: object) => void): Promise<Swept['forHuman']> {
@@ -18,14 +18,14 @@ export async function clearRemains(world: World, isUndone: boolean, say: (text: 
     for (const { run, count, todo } of left.slice(0, mostRuns)) note(`run ${run} has keys in etcd (${count}), which are left alone, as another environment may have the same prefix; once it is over, delete them with: ${todo}`);
     if (left.length > mostRuns) note(`${left.length - mostRuns} more runs have keys in etcd`);
   } catch (error) {
-    note(`keys that probes may have left in etcd could not be looked for: ${messageOf(error)}`);
+    note(`could not search for keys that probes may have left in etcd: ${messageOf(error)}`);
   }
   return stuck;
 }
 
 function tellOfSecrets(left: Awaited<ReturnType<typeof deleteLeftSecrets>>, { environment }: World, say: (text: string, line: object) => void): Swept['forHuman'] {
   if (typeof left === 'string') {
-    note(`Secrets that watchdogs may have left in namespace ${environment.watchdog?.job.namespace} could not be looked for: ${left}`);
+    note(`could not search for Secrets that watchdogs may have left in namespace ${environment.watchdog?.job.namespace}: ${left}`);
     return [];
   }
   return left.flatMap(({ name, namespace, run, failure }) => {

@@ -17,10 +17,10 @@ export interface ReportOptions {
 
 /**
  * `firedrill report`: judges a run again from its journal and the histories beside it, and writes its reports again, or one of them. A journal that is
- * damaged, or of a newer version, is told of, and what can be told is.
+ * damaged, or from a newer version, gets a warning, and is judged as far as possible.
  *
- * @returns the exit code of the verdict, as the run itself had
- * @throws ExpectedError when nothing can be told of the run, or nothing can be written
+ * @returns the exit code of the verdict, the same as the run's
+ * @throws ExpectedError when the run can't be judged, or nothing can be written
  */
 export async function reportCommand(folder: string, { format, out }: ReportOptions): Promise<number> {
   const formats = await loadFormats();
@@ -46,13 +46,13 @@ async function writeOne({ render, lines }: Format, out: string | undefined, judg
     else writeNamedFile(out, inChunks(parts));
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    // Whoever reads only the beginning has what they want.
+    // A reader that only wanted the beginning is done.
     if (out === undefined && code === 'EPIPE') return;
     throw new ExpectedError(`${out ?? 'the report'} could not be written: ${messageOf(error)}`, undefined, { cause: error });
   }
 }
 
-/** Lines are short, and each write takes its time. */
+/** Lines are short, and each write has a cost. */
 function* inChunks(parts: Iterable<string>): Generator<string> {
   let text = '';
   for (const part of parts) {

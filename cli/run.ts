@@ -34,19 +34,19 @@ export interface RunOptions {
   readonly set: readonly string[];
   readonly recoveryTimeout?: string;
   readonly undoTimeout?: string;
-  /** Leaves out what the drill does about its faults. */
+  /** Skips the drill's responses to its faults. */
   readonly withoutResponses?: boolean;
   readonly out: string;
   readonly json?: boolean;
   readonly yes?: boolean;
-  /** A plan that was approved, by what `firedrill plan` calls it. */
+  /** The hash of an approved plan, as `firedrill plan` prints it. */
   readonly plan?: string;
   /** The file of a second person's approval of that plan, or of the drill. */
   readonly approval?: string;
   /** False: a run that dies is left to `firedrill recover`. */
   readonly watchdog?: boolean;
   readonly allowProtected?: string;
-  /** What the run is called; made from time and drill when left out. */
+  /** The run's name; derived from the time and the drill when omitted. */
   readonly id?: string;
 }
 
@@ -83,9 +83,9 @@ export async function runCommand(name: string, options: RunOptions): Promise<num
     by: whoRuns(environment, process.env),
     drillFile,
     allowProtected: options.allowProtected,
-    // A lab of its own ends with the run.
+    // A temporary lab ends with the run.
     watchdog: options.watchdog === false || ownLab() ? undefined : [...thisProgram(), 'watchdog', ...platformWords(options)],
-    interrupt: interruptSignal('still undoing; this ends by itself'),
+    interrupt: interruptSignal('still undoing; firedrill will then exit'),
     compareWith: counterpartsFor({ scenario: drill.scenario, environment }, earlier),
     expect: expectationsFor({ scenario: drill.scenario, environment, kinds, out: options.out }, earlier),
     async confirm(prepared: Prepared, stop: AbortSignal) {
@@ -99,7 +99,7 @@ export async function runCommand(name: string, options: RunOptions): Promise<num
     say: (line) => void process.stderr.write(`${line}\n`),
     host: thisHost(),
   }), { scenario: drill.scenario, environment, kinds, platform: platformWords(options) }), environment, [name, ...options.set.flatMap((set) => ['--set', set]), '--env', file]);
-  // With --json standard output is the journal's alone.
+  // With --json, standard output belongs to the journal.
   await tellRun(judged, environment, options.out, options.json ? process.stderr : process.stdout);
   return judged.verdict.exitCode;
 }
@@ -109,19 +109,19 @@ function seedFor({ seed, plan }: RunOptions): number {
   if (plan === undefined) return seed ?? randomSeed();
   const own = seedOf(plan);
   if (own === undefined) throw new ExpectedError(`--plan is "${plan}"; give the hash that firedrill plan prints, such as 1712101709-5f0c2a9be1d43a77`);
-  if (seed !== undefined && seed !== own) throw new ExpectedError(`--seed ${seed} is not that of the plan, ${own}; leave it out`);
+  if (seed !== undefined && seed !== own) throw new ExpectedError(`--seed ${seed} is not the plan's seed, ${own}; leave it out`);
   return own;
 }
 
-/** A gate names its runs itself, to know them again. */
+/** A gate names its runs itself, to find them later. */
 function idFor(drill: string, { id, out }: RunOptions): string {
   if (id === undefined) return runId(drill, realClock.wall());
   if (!isRunId(id)) throw new ExpectedError(`--id is "${id}"; give a name such as ${runId(drill, realClock.wall())}`);
-  if (existsSync(join(out, id))) throw new ExpectedError(`--id is ${id}, and there is one of this name in ${out}; give another`);
+  if (existsSync(join(out, id))) throw new ExpectedError(`--id is ${id}, but a run of this name already exists in ${out}; give another`);
   return id;
 }
 
-/** Without --yes and --allow-protected: those are said by whoever runs it, each time. */
+/** Without --yes and --allow-protected: whoever runs it has to give those each time. */
 function commandAgain(name: string, options: RunOptions, seed: number): string {
   const words = ['firedrill', 'run', name, '--seed', String(seed)];
   for (const set of options.set) words.push('--set', set);

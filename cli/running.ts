@@ -7,15 +7,15 @@ import { isAlive, isOver, NotBegun, readLeftRun, type LockRecord } from '../runn
 import { recordsIn, withStores } from './lock-stores.ts';
 import { userName } from './who-runs.ts';
 
-/** Probes are written down every second or so: a run that has said nothing for this long is dead, or its machine is. */
+/** Probe results are written every second or so: if a run is silent for this long, it or its machine is dead. */
 const silentMs = 15_000;
 
-/** Whether whoever holds a lock is at work. What runs elsewhere is known by its renewals alone. */
+/** Whether the holder of a lock is alive. One on another machine is only known by its renewals. */
 export function lives(record: LockRecord): boolean {
   return isAlive(record, realClock) || (record.host !== hostname() && !isOver(record, realClock));
 }
 
-/** Whether its run is under way, as opposed to somebody who undoes what it has left. */
+/** Whether the lock is held by a live run, as opposed to a process that undoes what the run left. */
 export function isUnderWay(record: LockRecord): boolean {
   return lives(record) && !record.undoing && !record.left;
 }
@@ -24,7 +24,7 @@ export function isUnderWay(record: LockRecord): boolean {
  * Tells whether a run whose journal has no end is still going on: by its lock; where that isn't on this machine, or is another user's,
  * by its journal, which grows.
  *
- * @param more locks that are known, beside those of this machine
+ * @param more locks known in addition to those of this machine
  */
 export async function runningNow(more: readonly LockRecord[] = []): Promise<(folder: string, run: string) => Promise<boolean>> {
   const records = [...more, ...(await withStores({}, recordsIn)).map(({ record }) => record)];

@@ -10,10 +10,10 @@ import type { SchemaKind } from './choices.ts';
 /** By the kind of file. */
 const schemas: Readonly<Record<SchemaKind, () => Promise<JsonSchema> | JsonSchema>> = {
   drill: async () => drillJsonSchema(await loadKinds()),
-  gameday: () => fileJsonSchema(gamedaySchema, 'A game day of firedrill'),
+  gameday: () => fileJsonSchema(gamedaySchema, 'A firedrill game day'),
   environment: environmentJsonSchema,
   suite: () => fileJsonSchema(suiteSchema, 'A suite of drills for firedrill gate'),
-  report: () => fileJsonSchema(reportSchema, 'The report of a run of firedrill, report.json, version 1'),
+  report: () => fileJsonSchema(reportSchema, 'The report of a firedrill run, report.json, version 1'),
 };
 
 /** The JSON Schema by which editors check and complete files of this kind. */

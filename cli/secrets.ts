@@ -3,26 +3,26 @@ import { createMask, ExpectedError, type Mask } from '../runner/core/index.ts';
 /** The one mask of this process: all that it writes goes through it. */
 export const mask = createMask();
 
-/** Where the SDK of AWS and the rest of this world look for secrets by themselves. */
+/** The variables in which the AWS SDK and other tools look for secrets by default. */
 const wellKnown = ['AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN', 'AWS_CONTAINER_AUTHORIZATION_TOKEN', 'ETCDCTL_PASSWORD'];
 
-/** Has the well-known variables that hold secrets hidden, before anybody reads them. */
+/** Masks the well-known variables that hold secrets, before anybody reads them. */
 export function hideVariables(variables: NodeJS.ProcessEnv): void {
   for (const name of wellKnown) {
     try {
       mask.add(variables[name] ?? '', { of: `the variable ${name}` });
     } catch (error) {
-      // Nobody has asked for it yet: who does is told then.
+      // Nothing uses it yet: the error is reported when something does.
       if (!(error instanceof ExpectedError)) throw error;
     }
   }
 }
 
 /**
- * From now on nothing gets to a stream but through the mask: not by a command, not by a library, not by a stack trace. What is
- * written at a time is looked at as a whole; a secret that comes in two pieces would pass.
+ * From now on everything written to the stream is masked, whether by a command, a library or a stack trace. Each write is
+ * checked on its own, so a secret split across two writes would get through.
  *
- * @returns puts the stream back as it was
+ * @returns a function that restores the stream
  */
 export function maskStream(stream: Pick<NodeJS.WriteStream, 'write'>, through: Mask): () => void {
   const write = stream.write.bind(stream) as (chunk: unknown, ...rest: unknown[]) => boolean;

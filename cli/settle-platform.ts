@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { steppedInto } from './inside.ts';
 import { usualEnvironmentFile } from './usual-environment.ts';
 
-/** Those that work on the platform and nowhere else. */
+/** The commands that work on the platform and nowhere else. */
 const onPlatform: ReadonlySet<string> = new Set(['run', 'plan', 'approve', 'doctor', 'health', 'during', 'observe', 'forecast', 'list']);
 
 interface Options {
@@ -24,7 +24,7 @@ interface Options {
 export async function settlePlatform(command: Command): Promise<void> {
   if (steppedInto() !== undefined) return;
   const { env, envFrom = 'none', lab, kubeconfig, from, fits } = command.opts<Options>();
-  // A forecast may have no environment file, or be of a platform as it was.
+  // A forecast may have no environment file, or use a saved snapshot.
   const works = onPlatform.has(command.name()) && (command.name() !== 'list' || fits) && kubeconfig === undefined && from === undefined;
   const usual = works && env === undefined && lab === undefined && existsSync(usualEnvironmentFile) ? usualEnvironmentFile : undefined;
   const files = env ?? usual;

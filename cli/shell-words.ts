@@ -5,7 +5,7 @@ export function shellWords(words: readonly string[]): string {
   return words.map(quoted).join(' ');
 }
 
-/** The value of an option in a command that {@link shellWords} wrote. What stands within quotes, or behind `--`, is no option. */
+/** The value of an option in a command that {@link shellWords} wrote. Text inside quotes or after `--` is not an option. */
 export function optionIn(command: string, flag: string): string | undefined {
   const words = (command.match(/(?:'[^']*'|\\'|[^\s'])+/g) ?? []).map((word) => word.replaceAll(/'([^']*)'|\\(')/g, '$1$2'));
   const own = words.includes('--') ? words.slice(0, words.indexOf('--')) : words;

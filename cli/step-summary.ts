@@ -7,8 +7,8 @@ import { forCiLog, tellCi } from './ci-log.ts';
 import { mask } from './secrets.ts';
 
 /**
- * The report where a CI system shows it: in the summary of a step of GitHub, folded into the log of a job of GitLab. That it
- * can't be written changes nothing but a line of standard error.
+ * The report where a CI system shows it: in the summary of a GitHub step, or folded into a GitLab job's log. If it
+ * can't be written, that only costs a line on standard error.
  *
  * @param out where the log goes
  */

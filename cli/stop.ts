@@ -12,7 +12,7 @@ import { journalNotOurs, readRun, recoverRun, tellNotBegun } from './recover.ts'
 import { undoneText } from './undone-text.ts';
 import { userAtHost } from './who-runs.ts';
 
-/** How often to look whether the run has ended, and after how long without a sign of life to give up on it. */
+/** How often to check whether the run has ended. */
 const lookEveryMs = 200;
 
 export interface StopOptions extends LockOptions {
@@ -25,7 +25,7 @@ export interface StopOptions extends LockOptions {
  * what a run that died has left.
  *
  * @returns the exit code: 0 when nothing is broken any more, 6 when a human is needed
- * @throws ExpectedError when nothing runs, or it can't be told which run is meant
+ * @throws ExpectedError when nothing is running, or it is unclear which run is meant
  */
 export async function stopCommand(options: StopOptions): Promise<number> {
   return withStores(options, async (stores) => {
@@ -33,7 +33,7 @@ export async function stopCommand(options: StopOptions): Promise<number> {
     const held = options.run === undefined ? all : all.filter(({ record }) => record.run === options.run);
     if (held.length === 0 && options.run !== undefined) throw new ExpectedError(`run ${options.run} is not under way here; firedrill locks shows those that are`);
     if (held.length === 0) {
-      process.stdout.write(`nothing runs: nobody holds ${stores.map(({ where }) => where).join(" or ") || "a lock on this machine"}; what a run that died has left is undone by: firedrill recover\n`);
+      process.stdout.write(`nothing is running: nobody holds ${stores.map(({ where }) => where).join(" or ") || "a lock on this machine"}; to undo what a dead run left: firedrill recover\n`);
       return exitCodes.held;
     }
     return stop(theOneMeant(held, await ownRuns()));
@@ -41,26 +41,26 @@ export async function stopCommand(options: StopOptions): Promise<number> {
 }
 
 /**
- * The run that somebody means who names none: the only one, or the only one of this folder.
+ * The run that is meant when none is named: the only one, or the only one that belongs to this folder.
  *
- * @param isOwn as {@link ownRuns} tells it
- * @throws ExpectedError when that can't be told
+ * @param isOwn from {@link ownRuns}
+ * @throws ExpectedError when that is ambiguous
  */
 export function theOneMeant<T extends { readonly record: Pick<LockRecord, 'run' | 'environment' | 'folder' | 'host'> }>(held: readonly T[], isOwn: (one: T) => boolean): T {
   const own = held.filter(isOwn);
   const meant = own.length > 0 ? own : held;
   if (meant.length === 1) return meant[0]!;
   const which = meant.map(({ record }) => `\n  ${record.run} in ${record.environment}, kept in ${record.folder}`).join('');
-  const whose = own.length > 0 ? '' : ', and none is of this folder or its environment';
-  throw new ExpectedError(`several runs are under way${whose}; say which one, with --run, or its environment, with --env or --lab:${which}`);
+  const whose = own.length > 0 ? '' : ', and none belongs to this folder or its environment';
+  throw new ExpectedError(`several runs are under way${whose}; choose one with --run, or its environment with --env or --lab:${which}`);
 }
 
 /** Ends the run that holds a lock, and waits for it. @returns the exit code */
 export async function stop({ store, record }: { store: LockStore; record: LockRecord }): Promise<number> {
-  // No signal: the run looks for this wish all the time, and a number in a lock may be another process by now.
+  // No signal: the run polls for this request, and the process id in a lock may belong to another process by now.
   await askToStop(store, userAtHost(), realClock);
   const here = record.host === hostname();
-  process.stdout.write(`asked run ${record.run} (process ${record.pid} on ${record.host}) to end and to undo\n`);
+  process.stdout.write(`asked run ${record.run} (process ${record.pid} on ${record.host}) to stop and undo its faults\n`);
   for (;;) {
     const now = await store.read();
     if (now?.run !== record.run || now.pid !== record.pid) return outcome(record, here);
@@ -81,7 +81,7 @@ export async function stop({ store, record }: { store: LockStore; record: LockRe
   }
 }
 
-/** What the run itself says of its end, where its journal can be read from here. */
+/** How the run ended according to its journal, if that can be read from here. */
 async function outcome({ run, folder, host }: LockRecord, here: boolean): Promise<ExitCode> {
   if (!here || !existsSync(join(folder, journalFileName)) || journalNotOurs(folder) !== undefined) {
     process.stdout.write(`run ${run} has ended${here ? '' : `; its report is on ${host} in ${folder}`}\n`);

@@ -14,7 +14,7 @@ import { version } from './version.js';
 
 type Untagged = ReturnType<typeof untaggedBy>[number];
 
-/** A sweep is no run, but holds the lock like one. */
+/** A sweep is not a run, but holds the lock like one. */
 const sweepId = 'sweep-';
 
 export interface SweepOptions {
@@ -57,7 +57,7 @@ export async function sweepCommand({ json = false, ...options }: SweepOptions): 
       const stuck = [...leases, ...unseen.map(forWhoKnows), ...(await clearRemains(world, swept.forHuman.length + unseen.length === 0, say))];
       conclude({ ...swept, forHuman: [...swept.forHuman, ...stuck] }, environment, say);
       if (environment.aws) process.stderr.write(`${whatMayShowLater(realClock.wall())}\n`);
-      for (const run of await leftRuns(options.out, environment)) process.stderr.write(`its journal does not know of this yet: ${howToRecover(run)}\n`);
+      for (const run of await leftRuns(options.out, environment)) process.stderr.write(`its journal does not record this yet: ${howToRecover(run)}\n`);
       isAllUndone = swept.forHuman.length + stuck.length === 0;
       return isAllUndone ? exitCodes.held : exitCodes.notUndone;
     } finally {
@@ -78,7 +78,7 @@ function forWhoKnows({ run, fault, host, folder, byHand }: Untagged): Swept['for
   };
 }
 
-/** Whoever holds the lock is alive, and what it broke is its own to put back. */
+/** The holder of the lock is alive, and must restore what it broke itself. */
 async function lockOf(environment: Environment, world: World, run: string, folder: string): Promise<{ readonly lock: Lock; readonly untagged: readonly Untagged[]; readonly died: ReturnType<typeof brokenBy> }> {
   const store = lockStore(environment, world, realClock);
   const others = store.others?.();
@@ -89,15 +89,15 @@ async function lockOf(environment: Environment, world: World, run: string, folde
     return { lock, untagged: held ? untaggedBy(held) : [], died: held ? brokenBy(held).filter(({ run: dead }) => !dead.startsWith(sweepId)) : [] };
   } catch (error) {
     if (!(error instanceof Refused)) throw error;
-    const how = 'what a live run has broken is not swept; stop it first, and it undoes everything itself: firedrill stop';
+    const how = 'what a live run has broken is not swept; stop it first, and it will undo everything itself: firedrill stop';
     throw new Refused([...error.reasons, how]);
   }
 }
 
-/** What probes had made for themselves. @returns what a human has to delete */
+/** Reports the Leases that probes created. @returns what a human has to delete */
 function tellOfLeases(left: LeftLeases | string, environment: Environment, say: (text: string, line: object) => void): Swept['forHuman'] {
   if (typeof left === 'string') {
-    process.stderr.write(`Leases that probes may have left could not be looked for: ${left}\n`);
+    process.stderr.write(`could not search for Leases that probes may have left: ${left}\n`);
     return [];
   }
   const { leases, only } = left;
@@ -110,15 +110,15 @@ function tellOfLeases(left: LeftLeases | string, environment: Environment, say: 
   );
 }
 
-/** A probe of other credentials may have had its Lease elsewhere. */
+/** A probe with other credentials may have had its Lease elsewhere. */
 function whereLeasesWereLookedFor(namespaces: readonly string[]): string {
   return (
-    `Leases that probes may have left were looked for in ${namespaces.join(', ')} only, as these credentials may not list them everywhere; ` +
+    `searched only ${namespaces.join(', ')} for Leases that probes may have left, as these credentials may not list them everywhere; ` +
     'where a drill names another namespace for kube-api, look for firedrill-<run>-<probe> with: kubectl -n <namespace> get leases'
   );
 }
 
-/** That no mark is told of proves nothing for a run that died just now. */
+/** Finding no tags proves nothing for a run that died just now. */
 function whatMayShowLater(nowMs: number): string {
   const time = (ms: number): string => new Date(ms).toISOString().slice(11, 19);
   return `AWS may report tags up to ${lateMs / 60_000} minutes late: if a run died after ${time(nowMs - lateMs)} UTC, sweep again after ${time(nowMs + lateMs)} UTC`;

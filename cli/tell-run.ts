@@ -7,10 +7,10 @@ import { writeSummary } from './step-summary.ts';
 import { closingText, writeReports } from './write-reports.ts';
 
 /**
- * Writes the reports of a run that has just ended, says how it went, and keeps that for those who ask later.
+ * Writes the reports of a run that has just ended, prints how it went, and caches the verdict.
  *
- * @param runs the folder that its own is in
- * @param out who reads it: standard output is another's at times
+ * @param runs the folder that contains the run's folder
+ * @param out where to print: standard output sometimes belongs to something else
  */
 export async function tellRun(judged: JudgedRun, environment: Environment, runs: string, out: NodeJS.WriteStream): Promise<void> {
   const folder = resolve(runs, judged.run.id);

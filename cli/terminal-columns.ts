@@ -1,4 +1,4 @@
-/** How many characters a line of the terminal has; undefined where nobody looks at one, and lines may be as long as they are. */
+/** The terminal's width; undefined without a terminal, where lines may have any length. */
 export function terminalColumns({ isTTY, columns }: NodeJS.WriteStream): number | undefined {
   return isTTY && columns > 0 ? columns : undefined;
 }

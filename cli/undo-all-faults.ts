@@ -9,7 +9,7 @@ import { undoRun } from './undo-run.ts';
 import { undoneText } from './undone-text.ts';
 
 /**
- * Undoes what a run has left, again and again until nothing is.
+ * Undoes what a run has left, retrying until nothing is left.
  *
  * @param folder with the run's journal
  * @param isOver whether the platform itself is gone for good
@@ -44,7 +44,7 @@ async function undoOnce(folder: string, chosen: ChosenEnvironment): Promise<bool
   }
 }
 
-/** Its output is the file watchdog.log in the run's folder, or the pod's log. */
+/** Goes to watchdog.log in the run's folder, or to the pod's log. */
 export function say(line: string): void {
   process.stdout.write(`${new Date(realClock.wall()).toISOString()} ${line}\n`);
 }

@@ -19,7 +19,7 @@ export interface UndoInput extends ChosenEnvironment {
 }
 
 /**
- * Undoes what a dead run has left, under the lock of its environment, and tells the environment's receivers how that stands.
+ * Undoes what a dead run has left, under the lock of its environment, and notifies the environment's receivers of the result.
  *
  * @returns what could not be undone, with what a human must do
  * @throws Refused when another holds the lock; ExpectedError when this is another account or cluster
@@ -41,7 +41,7 @@ export async function undoRun({ run, environment, by, onUndone, note }: UndoInpu
     await probesAreSilent(run, realClock);
     // Somebody else may have deleted it meanwhile.
     left.push(...(await deleteLeftovers({ ...input, run: await readLeftRun(folder) })));
-    // It is tried again and again: only the last attempt ends the journal.
+    // Undoing is retried: only the last attempt ends the journal.
     if (left.length === 0) await Promise.all([signEnd(folder, environment, note), keepReceipt(folder, process.env, note)]);
     return left;
   } finally {
@@ -57,7 +57,7 @@ async function letGo(lock: Lock, folder: string, environment: UndoInput['environ
     isBroken = now.open.length > 0;
     await tellWhatIsLeft(now, environment, { mask, version: version(), noticeWords });
   } catch (error) {
-    note(`nobody could be told how it stands: ${messageOf(error)}`);
+    note(`the notifications could not be sent: ${messageOf(error)}`);
   }
   await (isBroken ? lock.leave() : lock.release());
 }

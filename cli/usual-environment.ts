@@ -1,2 +1,2 @@
-/** The platform of who names none, where there is such a file: `firedrill init` writes it. */
+/** The default environment file, used if it exists: `firedrill init` writes it. */
 export const usualEnvironmentFile = 'environments/default.yaml';

@@ -2,7 +2,7 @@ import { runGuarded } from './guarded.ts';
 import { validateCommand } from './validate.ts';
 
 /**
- * `firedrill validate` without the other commands, which take longer to load than most drills to check.
+ * `firedrill validate` without the other commands, which take longer to load than most drills take to check.
  *
  * @param words what follows `validate`
  * @returns the exit code; undefined where the whole program is needed

@@ -21,7 +21,7 @@ interface Checked {
 /**
  * `firedrill validate`: loads drills, suites and game days, and says what is wrong with each.
  *
- * @param named drills by name, files, and folders, of which every such file is meant; the whole catalogue when empty
+ * @param named drills by name, files, and folders, in which every such file is checked; the whole catalogue when empty
  * @returns 2 when one has a problem
  */
 export async function validateCommand(named: readonly string[], options: { set: readonly string[] }): Promise<number> {
@@ -52,9 +52,9 @@ async function check(one: string, kinds: Kinds, options: { set: readonly string[
   return { kind, title: drillIn(read, one, kinds, options).scenario.title };
 }
 
-/** By the keys that only one kind has; undefined for what is none of them. */
+/** By the keys that only one kind has; undefined for anything else. */
 async function kindOf(text: string): Promise<Kind | undefined> {
-  // A line that begins so is a key of the file itself: nothing has to be read to see that.
+  // A line that begins like this is a top-level key: no parsing is needed to see that.
   if (/^(faults|probes|slos):/m.test(text)) return 'drill';
   const { value } = readYaml(text, { quiet: true, limitBytes: environmentLimitBytes });
   if (!isMapping(value)) return undefined;
@@ -65,7 +65,7 @@ async function kindOf(text: string): Promise<Kind | undefined> {
   return ofGameday.some((key) => key in value) ? 'game day' : 'suite';
 }
 
-/** Of a folder all drills, suites and game days, at any depth; other YAML in it is somebody else's business. */
+/** All drills, suites and game days in a folder, at any depth; other YAML files are ignored. */
 async function filesOf(named: string): Promise<string[]> {
   if (!isFolder(named)) return [named];
   const entries = await readdir(named, { recursive: true, withFileTypes: true });
@@ -84,12 +84,12 @@ function isFolder(path: string): boolean {
   try {
     return statSync(path).isDirectory();
   } catch {
-    // Not there, links in a circle, closed to us: reading it tells which.
+    // Missing, a symlink loop, or not permitted: reading it will report which.
     return false;
   }
 }
 
-/** What can't be read is told when it is checked. */
+/** An unreadable file is reported when it is checked. */
 async function isMeant(path: string): Promise<boolean> {
   try {
     await refuseWayOut(path);

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 
 /**
- * firedrill's version, from the package file, which lies one folder up in a checkout and two in the package.
+ * firedrill's version, from the package file, which is one folder up in a checkout and two in the package.
  * @returns {string}
  */
 export function version() {

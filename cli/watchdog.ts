@@ -11,10 +11,10 @@ export interface WatchdogOptions {
 }
 
 /**
- * `firedrill watchdog`: the dead-man's switch of a run. It hears the harness on its standard input; when that ends without
+ * `firedrill watchdog`: the dead-man's switch of a run. It listens to the harness on its standard input; when that ends without
  * a farewell the harness is gone, and what it has left is undone at once.
  *
- * @param folder the run's
+ * @param folder the run's folder
  * @returns the exit code: 0 when nothing is left
  */
 export async function watchdogCommand(folder: string | undefined, options: WatchdogOptions): Promise<number> {
@@ -24,7 +24,7 @@ export async function watchdogCommand(folder: string | undefined, options: Watch
   }
   if (folder === undefined) throw new ExpectedError("give the run's folder, or --secret in a pod");
   const chosen = await chooseEnvironment(options);
-  if (!chosen) throw new ExpectedError('say which platform the run is on, with --env or --lab');
+  if (!chosen) throw new ExpectedError("specify the run's platform with --env or --lab");
   stepInside(chosen.environment, chosen.file);
   const isOver = watchPlatform();
   const harness = process.ppid;
@@ -32,9 +32,9 @@ export async function watchdogCommand(folder: string | undefined, options: Watch
   const end = (): void => hearing.end();
   process.stdin.setEncoding('utf8').on('data', (text: string) => hearing.hear(text)).on('end', end).on('error', end);
   const kill = (silentForMs: number): void => {
-    // Only our own parent may be ended: a number that was given to another process is not our parent's any more.
+    // Only our own parent may be killed: if its process id has been reused, it is no longer our parent.
     if (process.ppid !== harness) return;
-    say(`the harness (process ${harness}) has said nothing for ${roughTime(silentForMs)}, and a fault is overdue: it is ended`);
+    say(`the harness (process ${harness}) has been silent for ${roughTime(silentForMs)}, and a fault is overdue: killing it`);
     process.kill(harness, 'SIGKILL');
   };
   const ended = await watchOver({ hearing, clock: realClock, left: () => readLeftRun(folder), kill });

@@ -10,7 +10,7 @@ import { shellWords } from './shell-words.ts';
 const mostNamed = 3;
 
 /**
- * Does something with a drill, and where the platform has nothing for it to hit, adds to the error what can be run there in its place.
+ * Does something with a drill, and if the platform has nothing for it to hit, adds the drills that can run there to the error.
  *
  * @param platform as the command line names it
  */
@@ -24,7 +24,7 @@ export async function orSayWhatFits<T>(work: () => Promise<T>, { scenario, envir
   }
 }
 
-/** In a line, those that are about the same first; undefined where that can't be told. */
+/** One line, with the most similar drills first; undefined if that can't be determined. */
 export async function whatFitsInstead({ tags }: Scenario, environment: Environment, kinds: Kinds, platform: readonly string[]): Promise<string | undefined> {
   const all = await fittingDrills(environment, kinds).catch((error: unknown) => {
     if (error instanceof ExpectedError) return undefined;
@@ -34,5 +34,5 @@ export async function whatFitsInstead({ tags }: Scenario, environment: Environme
   const inCommon = (one: FittingDrill): number => one.tags.filter((tag) => tags.includes(tag)).length;
   const fitting = all.filter(({ fits }) => fits).toSorted((a, b) => inCommon(b) - inCommon(a)).slice(0, mostNamed);
   const list = shellWords(['firedrill', 'list', 'drills', '--fits', ...platform]);
-  return fitting.length === 0 ? `no drill of the catalogue fits this platform; why: ${list}` : `what this platform can run: ${fitting.map(({ name }) => name).join(', ')}; all of it: ${list}`;
+  return fitting.length === 0 ? `no drill in the catalogue fits this platform; to see why: ${list}` : `what this platform can run: ${fitting.map(({ name }) => name).join(', ')}; full list: ${list}`;
 }

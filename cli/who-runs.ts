@@ -3,7 +3,7 @@ import type { Environment } from '../runner/environment/index.ts';
 import type { RunBy } from '../runner/journal/index.ts';
 import { ciJob } from './ci-job.ts';
 
-/** Names the user to the program that has stepped into a platform: there, other names belong to the numbers of users. */
+/** Passes the user's name to the process that has entered a platform: inside, user ids map to other names. */
 export const userMarker = 'FIREDRILL_INSIDE_USER';
 
 type Platform = Pick<Environment, 'enter'>;
@@ -20,9 +20,9 @@ export function userAtHost(platform?: Platform): string {
 }
 
 /**
- * Of the machine's user; the number where it has no name, as in many containers.
+ * The name of the system user; the uid if it has none, as in many containers.
  *
- * @param platform anybody can set a variable: it is believed only on a lab, which is all that firedrill steps into
+ * @param platform anybody can set a variable: it is only trusted in a lab, the only thing that firedrill enters
  */
 export function userName(platform?: Platform): string {
   const outside = platform?.enter && process.env[userMarker];

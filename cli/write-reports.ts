@@ -12,9 +12,9 @@ export interface WrittenReports {
 }
 
 /**
- * Writes a report of every format but time series, `report.<extension>` each. A file that can't be written doesn't keep the others back.
+ * Writes a report of every format but time series, `report.<extension>` each. A file that can't be written doesn't stop the others.
  *
- * @param folder made when it isn't there
+ * @param folder created if it is missing
  */
 export async function writeReports(folder: string, run: JudgedRun): Promise<WrittenReports> {
   const paths: string[] = [];
@@ -43,7 +43,7 @@ export async function closingText(run: JudgedRun, out: NodeJS.WriteStream, paths
   return `\n${formats['text']!.render(run, await styleFor(out))}\n${paths.map((path) => `${path}\n`).join('')}`;
 }
 
-/** Colours, where they are seen; undefined elsewhere. */
+/** Colours on a terminal; undefined elsewhere. */
 export async function styleFor(out: NodeJS.WriteStream): Promise<Style | undefined> {
   if (!out.isTTY) return undefined;
   const columns = terminalColumns(out);

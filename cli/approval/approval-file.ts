@@ -9,7 +9,7 @@ const signatureBegins = '-----BEGIN SSH SIGNATURE-----';
 const mostBytes = 64 * 1024;
 
 const wordsSchema = z.strictObject({
-  /** What it is of, and its hash. */
+  /** What is approved, and its hash. */
   approves: z.string().regex(/^(?:plan \d{1,10}|drill [a-z][a-z0-9-]*)-[0-9a-f]{16}$/),
   drill: z.string(),
   environment: z.string(),
@@ -23,14 +23,14 @@ export type ApprovalWords = z.output<typeof wordsSchema>;
 export interface ApprovalFile extends ApprovalWords {
   /** Of the plan, or of the drill. */
   readonly hash: string;
-  /** What the signature is of: all lines above it. */
+  /** The signed text: all lines above the signature. */
   readonly text: string;
   /** As `ssh-keygen -Y sign` writes it. */
   readonly signature: string | undefined;
 }
 
 /**
- * Where an approval is when nobody says otherwise.
+ * The default path of an approval.
  *
  * @param hash of the plan, or of the drill
  * @param out where runs are kept
@@ -56,7 +56,7 @@ export async function readApproval(path: string): Promise<ApprovalFile> {
 
 /** @throws ExpectedError */
 export function parseApproval(sent: string, path: string): ApprovalFile {
-  // Mail and some editors change the ends of lines.
+  // Mail and some editors change line endings.
   const whole = sent.replaceAll('\r\n', '\n');
   const begins = whole.indexOf(signatureBegins);
   const text = begins < 0 ? whole : whole.slice(0, begins);
@@ -64,7 +64,7 @@ export function parseApproval(sent: string, path: string): ApprovalFile {
   const pairs = lines.map((line) => /^([a-z]+): (.*)$/.exec(line)?.slice(1) ?? [line, '']);
   const words = wordsSchema.safeParse(Object.fromEntries(pairs));
   if (first !== title || !words.success || pairs.length !== Object.keys(wordsSchema.shape).length) {
-    throw new ExpectedError(`${path} is not an approval; give the file that firedrill approve has written`);
+    throw new ExpectedError(`${path} is not an approval; give the file that firedrill approve wrote`);
   }
   return { ...words.data, hash: words.data.approves.split(' ')[1]!, text, signature: begins < 0 ? undefined : whole.slice(begins) };
 }

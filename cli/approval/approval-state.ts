@@ -11,7 +11,7 @@ import { givenApproval } from './given-approval.ts';
 export interface DrillToRun {
   readonly scenario: Scenario;
   readonly environment: Environment;
-  /** What `firedrill plan` calls its plan; left out where that is made only when nobody can approve it any more. */
+  /** The plan's hash; omitted when the plan is made too late for anyone to approve it. */
   readonly planHash?: string;
   readonly drill: DrillWords;
   /** `--env <file>` or `--lab <name>`. */
@@ -23,13 +23,13 @@ export interface DrillToRun {
 
 /** Whether somebody else has approved a drill. */
 export interface ApprovalState {
-  /** Who has; undefined when nobody has, or nobody has to. */
+  /** The approver; undefined when there is none, or none is required. */
   readonly by?: string;
-  /** Why it would be refused for want of an approval; empty when it would not. */
+  /** Why it would be refused for lack of an approval; empty when it would not. */
   readonly lacks: readonly string[];
   /** What the second person types. */
   readonly command: string;
-  /** Where what that writes has to be. */
+  /** Where the resulting file must be put. */
   readonly file: string;
 }
 
@@ -52,10 +52,10 @@ export async function approvalState({ scenario, environment, planHash, drill, pl
   }
 }
 
-/** Why a drill can't run whose plan is made when nobody is there to approve it, each a line with what to do; empty when it can. */
+/** Why an unattended drill lacks approval, a line per reason with its remedy; empty when it can run. */
 export async function unapproved(drill: DrillToRun): Promise<string[]> {
   const { lacks, command, file } = await approvalState(drill);
-  return lacks.map((why) => `${why}; a second person types: ${command}; what that writes has to be here: ${file}`);
+  return lacks.map((why) => `${why}; a second person must run: ${command}; the resulting file goes here: ${file}`);
 }
 
 /**
@@ -67,14 +67,14 @@ export function requireDrillApprovals(environment: Environment): void {
   const rule = approvalRule(environment);
   if (!rule || rule.drillValidMs !== undefined) return;
   throw new Refused([
-    `environment ${environment.name} accepts approvals of plans only, and here plans are made right before they run; let it take those of drills as well, with requireApproval.drillDays, then a second person approves each: firedrill approve <drill>`,
+    `environment ${environment.name} accepts approvals of plans only, and here plans are made right before they run; set requireApproval.drillDays to accept approvals of drills too, then have a second person approve each one: firedrill approve <drill>`,
   ]);
 }
 
 /**
- * For drills that run one after another while nobody is asked.
+ * For drills that run one after another, unattended.
  *
- * @throws Refused when one of them would be, for want of an approval
+ * @throws Refused when one of them lacks an approval
  */
 export async function requireApprovals(drills: readonly DrillToRun[]): Promise<void> {
   for (const { environment } of drills) requireDrillApprovals(environment);

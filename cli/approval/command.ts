@@ -34,13 +34,13 @@ export interface ApproveOptions {
 }
 
 /**
- * `firedrill approve`: the second person's part. Makes the plan anew, shows it, and writes down that it was approved; or that the
- * drill was, whatever it selects, of which the plan is an example then.
+ * `firedrill approve`: the second person's part. Plans again, shows the plan, and records its approval. A whole drill can be
+ * approved instead, whatever it selects; the plan is then only an example.
  *
  * @param what the hash of a plan; the drill itself where all its plans are approved
- * @param ofPlan the drill that the plan is of
+ * @param ofPlan the drill that the plan belongs to
  * @returns the exit code
- * @throws Refused when it is another plan by now, or one that would be refused; ExpectedError for bad input, and when nobody confirms it
+ * @throws Refused when the plan has changed or would be refused; ExpectedError for bad input, and when nobody confirms it
  */
 export async function approveCommand(what: string, ofPlan: string | undefined, options: ApproveOptions): Promise<number> {
   const seed = seedOf(what);
@@ -50,13 +50,13 @@ export async function approveCommand(what: string, ofPlan: string | undefined, o
   const kinds = await loadKinds();
   const { scenario } = await chooseDrill(name, kinds, options);
   const chosen = await chooseEnvironment(options);
-  if (!chosen) throw new ExpectedError('say on which platform it is to run, with --env or --lab, as for firedrill plan');
+  if (!chosen) throw new ExpectedError('specify the platform to run on with --env or --lab, as for firedrill plan');
   const { environment } = chosen;
   requireUseful(environment, options, ofPlan === undefined);
   const prepared = await lookOnly({ scenario, kinds, environment, seed: seed ?? randomSeed(), allowProtected: options.allowProtected }, async (seen) => seen);
   if (ofPlan !== undefined && prepared.planHash !== what) {
     const again = shellWords(['firedrill', 'plan', name, ...options.set.flatMap((set) => ['--set', set]), ...platformWords(options)]);
-    throw new Refused([`this is plan ${prepared.planHash}, not ${what}: the drill, its settings, the environment or the platform are others than when it was planned; look again: ${again}`]);
+    throw new Refused([`this is plan ${prepared.planHash}, not ${what}: the drill, its settings, the environment or the platform changed since it was planned; plan again: ${again}`]);
   }
   // A drill may be approved at an hour at which it may not run.
   if (ofPlan !== undefined && prepared.refusals.length > 0) throw new Refused(prepared.refusals);
@@ -75,16 +75,16 @@ export async function approveCommand(what: string, ofPlan: string | undefined, o
   const how = options.key === undefined ? 'not signed' : `signed with ${options.key}`;
   const isShared = options.out === undefined && approvalRule(environment)?.folder !== undefined;
   const add = [...(ofPlan === undefined ? [] : ['--plan', hash]), ...(isShared ? [] : ['--approval', file])];
-  process.stdout.write(visibleLines(`approved by ${by}, ${how}; written to ${file}\n${add.length === 0 ? 'whoever runs it finds it there' : `to run it, somebody else adds: ${shellWords(add)}`}\n`));
+  process.stdout.write(visibleLines(`approved by ${by}, ${how}; written to ${file}\n${add.length === 0 ? 'firedrill run will find it there' : `to run it, someone else must add: ${shellWords(add)}`}\n`));
   return exitCodes.held;
 }
 
 /** @throws ExpectedError when the environment would not take such an approval */
 function requireUseful(environment: Environment, { key }: ApproveOptions, isOfDrill: boolean): void {
   const rule = approvalRule(environment);
-  if (rule?.signers !== undefined && key === undefined) throw new ExpectedError(`environment ${environment.name} demands a signature; add --key with an SSH key of yours that ${rule.signers} allows`);
+  if (rule?.signers !== undefined && key === undefined) throw new ExpectedError(`environment ${environment.name} requires a signature; add --key with an SSH key of yours that ${rule.signers} allows`);
   if (isOfDrill && rule && rule.drillValidMs === undefined) {
-    throw new ExpectedError(`environment ${environment.name} accepts approvals of plans only: give the hash that firedrill plan prints before the drill, or set requireApproval.drillDays`);
+    throw new ExpectedError(`environment ${environment.name} accepts approvals of plans only: put the hash from firedrill plan before the drill's name, or set requireApproval.drillDays`);
   }
 }
 
@@ -101,7 +101,7 @@ function ofAllPlans(environment: Environment): string {
 
 async function write(file: string, text: string): Promise<void> {
   try {
-    // Somebody else has to read it. Runs are kept from others.
+    // Someone else has to read it, but the runs folder stays private.
     await mkdir(dirname(file), dirname(file) === runsFolder ? privateFolder : { recursive: true });
     writeNamedFile(file, text, { mode: 0o666 });
   } catch (error) {

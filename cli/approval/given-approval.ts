@@ -17,8 +17,8 @@ export interface ApprovalOptions {
 }
 
 /**
- * The approval that a run was given: the file that was named, or, where the environment demands one, that of the plan or else of the
- * drill from where approvals are kept.
+ * The approval that a run was given: the file that was named, or, where the environment requires one, the plan's or else the
+ * drill's, from the approvals folder.
  *
  * @returns undefined when there is none
  * @throws ExpectedError when the file is not an approval

@@ -12,7 +12,7 @@ const limitBytes = 1024 * 1024;
 
 /** What is known of who signed a text. */
 export interface Signer {
-  /** As the file of allowed signers calls them; undefined where it was not asked, or doesn't know the key. */
+  /** Their name in the allowed signers file; undefined if there is no such file or it doesn't list the key. */
   readonly name?: string;
   /** The fingerprint of the key: `SHA256:…`. */
   readonly key?: string;
@@ -24,8 +24,8 @@ const ofApprovals = 'firedrill-approval';
 const ofJournals = 'firedrill';
 
 /**
- * What the signature of an approval has to be for. A key that may sign journals must not thereby approve, so approvals have a
- * namespace of their own. Only where no journal is signed, and the file of signers doesn't know that namespace, the other one will do.
+ * The namespace that an approval must be signed for. A key that may sign journals must not thereby approve, so approvals have their
+ * own namespace. The journals' namespace is accepted only if no journal is signed and the signers file doesn't mention the other.
  */
 export async function approvalNamespace(environment: Environment): Promise<string> {
   const { signers } = approvalRule(environment) ?? {};
@@ -34,7 +34,7 @@ export async function approvalNamespace(environment: Environment): Promise<strin
 }
 
 /**
- * Who signed an approval, as `ssh-keygen` tells it. Without a file of allowed signers only the key is told.
+ * Who signed an approval, according to `ssh-keygen`. Without an allowed signers file, only the key is known.
  *
  * @throws ExpectedError when there is no ssh-keygen
  */
@@ -46,11 +46,11 @@ export async function signerOf(text: string, signature: string, environment: Env
       const { key } = await checkSshSignature(text, file, { namespace });
       if (key === null) continue;
       if (signers === undefined) return { key };
-      if (namespace === ofJournals && wanted === ofApprovals) return { key, doubt: `it is signed as journals are, and not for ${ofApprovals}; have it approved again` };
+      if (namespace === ofJournals && wanted === ofApprovals) return { key, doubt: `it is signed for journals, not for ${ofApprovals}; have it approved again` };
       const { signer } = await checkSshSignature(text, file, { signers, namespace });
       return signer === null ? { key, doubt: `${signers} doesn't allow key ${key} to approve; an approver's line there has namespaces="${ofApprovals}"` } : { key, name: signer };
     }
-    return { doubt: 'its signature is not one of this text; the file was changed, or signed for something else' };
+    return { doubt: 'its signature does not match its text; the file was changed, or signed for something else' };
   });
 }
 
@@ -66,10 +66,10 @@ async function withFile<T>(signature: string, use: (file: string) => Promise<T>)
 }
 
 /**
- * The fingerprints of the keys that whoever runs this can sign with, as far as that can be told: those in the agent and in `~/.ssh`,
+ * The fingerprints of the keys that the current user can sign with, as far as we can tell: those in the agent and in `~/.ssh`,
  * and the one that signs the environment's journals.
  *
- * @throws ExpectedError when that one can't sign
+ * @throws ExpectedError when that key can't sign
  */
 export async function ownKeys({ signingKey }: Environment, variables: NodeJS.ProcessEnv): Promise<ReadonlySet<string>> {
   const inAgent = variables['SSH_AUTH_SOCK'] ? await agentKeys() : '';
@@ -77,13 +77,13 @@ export async function ownKeys({ signingKey }: Environment, variables: NodeJS.Pro
   return new Set([...keys.map(fingerprintOf), ...(signingKey === undefined ? [] : [await keyThatSigns(signingKey)])]);
 }
 
-/** By what it signs: the public half that lies beside a key may be that of another. */
+/** Found by signing: the public key file next to a key may belong to another key. */
 async function keyThatSigns(key: string): Promise<string> {
   const text = 'whose key is this?';
   return withFile(await signWithSsh(text, key), async (file) => (await checkSshSignature(text, file)).key!);
 }
 
-/** An agent that has none, or gives no answer, says so by its exit code: nothing is known of its keys then. */
+/** An agent that has no keys or doesn't answer exits with an error: its keys are unknown then. */
 function agentKeys(): Promise<string> {
   return new Promise((resolve) => execFile('ssh-add', ['-L'], { timeout: agentDeadlineMs }, (_error, stdout) => resolve(stdout)));
 }
@@ -99,7 +99,7 @@ async function keyFilesIn(folder: string): Promise<string[]> {
   }
 }
 
-/** Empty where it is no file that can be read. */
+/** Empty if it is not a readable file. */
 async function textIn(file: string): Promise<string> {
   try {
     return await readText(file, limitBytes);

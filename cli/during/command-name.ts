@@ -8,7 +8,7 @@ import { shellWords } from '../shell-words.ts';
  * @param variables what a shell may have put into it
  */
 export function commandName(words: readonly string[], variables: NodeJS.ProcessEnv, mask: Pick<Mask, 'text'>): string {
-  // Of a line that a shell runs, what it runs counts.
+  // For a shell's command line, use the command that it runs.
   const line = /^(\S*\/)?(ba|da|z)?sh (-\w+ )*-\w*c$/;
   const lineAt = words.findIndex((_word, index) => line.test(words.slice(0, index).join(' ')));
   const inLine = lineAt === -1 ? [] : words[lineAt]!.trim().split(/\s+/);

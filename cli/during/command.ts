@@ -17,7 +17,7 @@ export interface DuringOptions extends WatchOptions {
 /**
  * `firedrill during -- <command>`: what the platform went through while the command ran.
  *
- * @returns that of the objectives; where they held, {@link exitCodes.commandFailed} for a command that failed
+ * @returns the objectives' exit code; if they held, {@link exitCodes.commandFailed} for a command that failed
  */
 export async function duringCommand(words: readonly string[], options: DuringOptions): Promise<number> {
   const environment = await watchedEnvironment(options);
@@ -33,12 +33,12 @@ export async function duringCommand(words: readonly string[], options: DuringOpt
     command: `${shellWords(['firedrill', 'during', ...watchWords(options)])} -- ${name}`,
     allowProtected: options.allowProtected,
     interrupt: interruptAfter(followed.signal),
-    // Nothing is broken but by the command, which was typed.
-    confirm: async () => say(`waiting for ${Object.keys(watched.scenario.probes).join(', ')} to be steady, before anything begins`),
+    // Only the command breaks anything, and the user typed it.
+    confirm: async () => say(`waiting for ${Object.keys(watched.scenario.probes).join(', ')} to be steady before starting`),
     onEntry: () => {},
     say,
   });
-  // Standard output is the command's alone.
+  // Standard output belongs to the command.
   await tellRun(judged, environment, options.out, process.stderr);
   const exitCode = followed.exitCode();
   if (exitCode === undefined) say(`the command was not run: ${judged.run.outcomeReason}`);
@@ -46,7 +46,7 @@ export async function duringCommand(words: readonly string[], options: DuringOpt
   return judged.verdict.exitCode;
 }
 
-/** While the command runs, signals are its own; a terminal sends Ctrl-C to it by itself. */
+/** While the command runs, signals go to it; a terminal already sends it Ctrl-C. */
 function interruptAfter(signal: (name: NodeJS.Signals) => boolean): AbortSignal {
   const controller = new AbortController();
   for (const name of ['SIGINT', 'SIGTERM'] as const) {

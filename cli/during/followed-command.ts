@@ -19,9 +19,9 @@ const longestMs = 6 * 60 * 60_000;
 
 export interface FollowedCommand {
   readonly fault: Fault;
-  /** As a shell tells it; undefined until it has ended. */
+  /** As a shell reports it; undefined until the command has exited. */
   exitCode(): number | undefined;
-  /** Hands a signal on. @returns false when the command doesn't run */
+  /** Forwards a signal. @returns false when the command isn't running */
   signal(name: NodeJS.Signals): boolean;
 }
 
@@ -29,15 +29,15 @@ interface Surroundings {
   readonly output: NodeJS.WriteStream;
   readonly errors: NodeJS.WriteStream;
   readonly input: NodeJS.ReadStream;
-  /** Told when it begins, and how it ended. */
+  /** Called when the command starts, and with how it ended. */
   say(text: string): void;
 }
 
 /**
- * A command as the only fault of a drill. It has the terminal as if nobody were there, and its lines stand on the time axis.
+ * A command as the only fault of a drill. It uses the terminal as usual, and its output lines appear on the timeline.
  *
  * @param words the program and its arguments
- * @param text what it is called in all that is written
+ * @param text its name in all output
  */
 export function followCommand(words: readonly string[], text: string, { output, errors, input, say }: Surroundings): FollowedCommand {
   let child: ChildProcess | undefined;
@@ -45,11 +45,11 @@ export function followCommand(words: readonly string[], text: string, { output, 
   let said = '';
   const given = maskForProgram(words, env);
   const program = words[0]!;
-  if (program.includes('/') ? !existsSync(program) : findProgram(program) === undefined) throw new ExpectedError(`there is no program ${program}; give one, with its arguments behind --`);
+  if (program.includes('/') ? !existsSync(program) : findProgram(program) === undefined) throw new ExpectedError(`there is no program ${program}; give one, with its arguments, after --`);
 
   const run = async (note: (line: string) => void): Promise<void> => {
     const startMs = performance.now();
-    say(`steady; this begins now: ${text}`);
+    say(`steady; now running: ${text}`);
     child = start(words, [input, output, errors].every((one) => one.isTTY));
     let lines = 0;
     const hear = lineReader((line) => void ((lines += 1) <= mostLines && note(`${outputMark}${given.text(mask.text(line)).slice(0, 300)}`)));
@@ -65,7 +65,7 @@ export function followCommand(words: readonly string[], text: string, { output, 
     }
     if (lines > mostLines) note(`${outputMark}… and ${lines - mostLines} more lines`);
     said = `it ended with ${exitCode} after ${time(performance.now() - startMs)}`;
-    say(`${said}; watching until all is steady again`);
+    say(`${said}; watching until everything is steady again`);
   };
 
   const fault = defineFault({
@@ -85,10 +85,10 @@ export function followCommand(words: readonly string[], text: string, { output, 
   };
 }
 
-/** Without what firedrill has told itself. */
+/** Without the variables that firedrill set for itself. */
 const env = commandVariables(process.env);
 
-/** On a terminal it gets one of its own, by `script`, so that its output can be read along. */
+/** On a terminal, `script` gives it a terminal of its own, so that its output can be captured. */
 function start(words: readonly string[], isTerminal: boolean): ChildProcess {
   const [program, ...args] = words as [string, ...string[]];
   if (!isTerminal) return spawn(program, args, { stdio: ['inherit', 'pipe', 'pipe'], env });
@@ -97,7 +97,7 @@ function start(words: readonly string[], isTerminal: boolean): ChildProcess {
   return spawn(script, ['-qefc', shellWords(words), '/dev/null'], { stdio: ['inherit', 'pipe', 'inherit'], env });
 }
 
-/** Whole lines as people see them: without colours, and of a progress bar what it says last. */
+/** Whole lines as people see them: without colours, and only the last state of a progress bar. */
 function lineReader(each: (line: string) => void): (chunk: Buffer) => void {
   let rest = '';
   return (chunk) => {

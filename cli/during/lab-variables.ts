@@ -1,15 +1,15 @@
-/** Hands the variables by which a command finds its lab from outside to inside, where they can't be found out any more. */
+/** Carries the variables that a command needs to find its lab into the lab, where they can no longer be looked up. */
 const marker = 'FIREDRILL_COMMAND_VARIABLES';
 
 /** Called before this process steps into the lab. */
 export async function keepVariables(lab: string): Promise<void> {
   const { labExec } = await import('../../lab/index.ts');
   const { env } = await labExec(lab, ['sh']);
-  // One variable holds no more than 128 KB, and the others are handed on as they are.
+  // A variable holds at most 128 KB, and the unchanged ones are inherited anyway.
   process.env[marker] = JSON.stringify(Object.fromEntries(Object.entries(env).filter(([name, value]) => process.env[name] !== value)));
 }
 
-/** Those of the command that is measured: in a lab as `firedrill lab exec` sets them, elsewhere this process's own. */
+/** The measured command's variables: in a lab, as `firedrill lab exec` sets them; elsewhere, this process's own. */
 export function commandVariables(own: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const { [marker]: kept, ...others } = own;
   return kept === undefined ? others : { ...others, ...(JSON.parse(kept) as NodeJS.ProcessEnv) };

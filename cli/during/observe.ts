@@ -25,7 +25,7 @@ export async function observeCommand(time: string, options: WatchOptions): Promi
   const judged = await runDrill({
     ...watched,
     command: shellWords(['firedrill', 'observe', time, ...watchWords(options)]),
-    interrupt: interruptSignal('the reports are being written; this ends by itself'),
+    interrupt: interruptSignal('the reports are being written; firedrill will then exit'),
     async confirm() {
       live = await liveOutput(process.stdout, false);
     },

@@ -7,7 +7,7 @@ import { formatDuration } from '../../scenarios/duration.ts';
 import { loadScenario } from '../../scenarios/load.ts';
 import { sloForms, type Scenario, type Slo } from '../../scenarios/schema.ts';
 
-/** What is measured: a command, as it is told, or what others do for so many milliseconds. */
+/** What is measured: a command, by its recorded name, or other people's work for so many milliseconds. */
 export type Work = { readonly command: string } | { readonly forMs: number };
 
 export interface Watched {
@@ -18,7 +18,7 @@ export interface Watched {
   readonly probes: readonly string[];
   /** `longestOutage: 5s` */
   readonly objectives: readonly string[];
-  /** The Auto Scaling Groups that there are. */
+  /** The existing Auto Scaling Groups. */
   readonly groups?: readonly Pick<Group, 'roles'>[];
 }
 
@@ -29,15 +29,15 @@ const longest = '10m';
 /**
  * The drill that measures what others do: firedrill breaks nothing in it.
  *
- * @param kinds with that of the command among them
- * @throws ExpectedError when the environment has nothing to watch; ScenarioError for a probe or an objective that is none
+ * @param kinds including the command's own kind
+ * @throws ExpectedError when the environment has nothing to watch; ScenarioError for an invalid probe or objective
  */
 export function scenarioFor({ work, name, probes, objectives, groups = [] }: Watched, environment: Environment, kinds: Kinds): Scenario {
   const watched = probes.length === 0 ? usualProbes(environment, groups) : Object.fromEntries(probes.map(asProbe));
   const names = Object.keys(watched);
-  if (names.length === 0) throw new ExpectedError(`environment ${environment.name} names nothing that could be watched (etcd, kubernetes, Auto Scaling Groups, traffic.urls): say what, with --probe 'http https://…' or --drill <file>`);
+  if (names.length === 0) throw new ExpectedError(`environment ${environment.name} has nothing to watch (etcd, kubernetes, Auto Scaling Groups, traffic.urls): specify something with --probe 'http https://…' or --drill <file>`);
   const seen = names.filter((probe) => ofClients.includes(watched[probe]!.kind));
-  // Their names say no figure: runs with other limits can be compared.
+  // Their names contain no figure, so runs with different limits can be compared.
   const asked = objectives.flatMap((text) => {
     const objective = objectiveIn(text);
     return (seen.length > 0 ? seen : names).map((probe) => ({ name: `${probe}: ${formOf(objective)}`, probe, ...objective }));
@@ -45,8 +45,8 @@ export function scenarioFor({ work, name, probes, objectives, groups = [] }: Wat
   const others = names.map((probe) => ({ name: `${probe}: ${formOf({ longestOutage: 0 })}`, probe, longestOutage: longest })).filter((one) => !asked.some((other) => other.name === one.name));
   const drill = {
     name: name ?? usualName(work),
-    title: 'command' in work ? `While this ran: ${work.command}` : 'While others worked',
-    why: 'Changes come every day, and each costs something: what was down, and for how long.',
+    title: 'command' in work ? `While running: ${work.command}` : 'While others worked',
+    why: 'Changes ship every day, and each has a cost. This shows what was down, and for how long.',
     probes: watched,
     // Nobody has to wait before others work.
     baseline: { for: '5s', within: 'command' in work ? '2m' : '30s' },
@@ -60,11 +60,11 @@ export function scenarioFor({ work, name, probes, objectives, groups = [] }: Wat
 /** The probes and objectives of a drill, with the work of others in place of its faults. */
 export function inPlaceOfFaults({ observe: _observe, ...drill }: Scenario, work: Work, name = usualName(work)): Scenario {
   const named = { ...drill, name, slos: drill.slos.map(countedFromNoFault) };
-  if ('command' in work) return { ...named, title: `${drill.title}, while this ran: ${work.command}`, faults: [{ ...workOfCommand, at: 0 }] };
+  if ('command' in work) return { ...named, title: `${drill.title}, while running: ${work.command}`, faults: [{ ...workOfCommand, at: 0 }] };
   return { ...named, title: `${drill.title}, while others worked`, faults: [], observe: work.forMs };
 }
 
-/** What had to be back in a time after its fault may not be down for longer: the work of others has no such instant. */
+/** A recovery time limit becomes a limit on the longest outage: other people's work has no moment of injection to count from. */
 function countedFromNoFault({ from: _from, during: _during, recoversWithin, ...slo }: Slo): Slo {
   return recoversWithin === undefined ? slo : { ...slo, longestOutage: recoversWithin };
 }
@@ -80,7 +80,7 @@ function usualProbes({ etcd, kubernetes, roles, traffic }: Environment, groups: 
   };
 }
 
-/** Groups without a role are other people's, where the environment tells of roles. */
+/** If the environment defines roles, groups without one belong to other people. */
 function groupProbes(roles: readonly string[], groups: readonly Pick<Group, 'roles'>[]): Record<string, { kind: string }> {
   if (groups.length > 0 && roles.length === 0) return { groups: { kind: 'asg-capacity' } };
   const meant = roles.filter((role) => groups.some((group) => group.roles.includes(role)));
@@ -99,7 +99,7 @@ function asProbe(text: string, index: number): [string, { kind: string }] {
 function objectiveIn(text: string): object {
   const value: unknown = parse(text.includes(':') ? text : `${text}: true`);
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value;
-  throw new ExpectedError(`--objective is "${text}"; give a form of an SLO and its limit, such as 'longestOutage: 5s'`);
+  throw new ExpectedError(`--objective is "${text}"; give an SLO form and its limit, such as 'longestOutage: 5s'`);
 }
 
 /** What an objective is about, without its limit: `downtime`, `error budget`. */
@@ -108,7 +108,7 @@ function formOf(objective: object): string {
   return form === 'longestOutage' ? 'downtime' : form.replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
 }
 
-/** Not that of a drill whose probes it has: that was not run. */
+/** Not the name of the drill whose probes it borrows: that drill was not run. */
 function usualName(work: Work): string {
   return 'command' in work ? `during-${nameOf(work.command)}` : 'observe';
 }

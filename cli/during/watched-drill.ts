@@ -32,8 +32,8 @@ export interface WatchOptions {
 /** @throws ExpectedError when no platform was named */
 export async function watchedEnvironment(options: WatchOptions): Promise<Environment> {
   const chosen = await chooseEnvironment(options);
-  if (!chosen) throw new ExpectedError('say which platform to watch, with --env or --lab; firedrill init writes an environment file');
-  // What drills may hit says nothing of what others do.
+  if (!chosen) throw new ExpectedError('specify the platform to watch with --env or --lab; firedrill init writes an environment file');
+  // Limits on what drills may hit don't apply to what others do.
   const { optIn: _optIn, deny: _deny, ...environment } = chosen.environment;
   return environment;
 }
@@ -44,8 +44,8 @@ type WatchedRun = Pick<DrillInput, 'scenario' | 'drillFile' | 'source' | 'kinds'
  * The run that watches this work: the drill, the file that it is from, and what both commands decide alike.
  *
  * @param known kinds that a drill may name
- * @param kinds with that of the command among them
- * @param source what stands in place of a drill's file where there is none
+ * @param kinds including the command's own kind
+ * @param source shown instead of the drill's file when there is none
  */
 export async function watchedRun(work: Work, options: WatchOptions, environment: Environment, { known, kinds = known, source }: { readonly known: Kinds; readonly kinds?: Kinds; readonly source: string }): Promise<WatchedRun> {
   const { scenario, drillFile } = await watchedDrill(work, options, environment, { known, kinds, source });

@@ -33,16 +33,16 @@ export interface EmitOptions {
 }
 
 /**
- * `firedrill gameday schedule --emit`: writes the schedule for what runs schedules already. Touches no platform.
+ * `firedrill gameday schedule --emit`: writes the schedule for an existing scheduler. Touches no platform.
  *
  * @returns the exit code
- * @throws ExpectedError when the target can't say it, or the files can't be written
+ * @throws ExpectedError when the target can't express it, or the files can't be written
  */
 export async function emitCommand(file: string, options: EmitOptions): Promise<number> {
   const gameday = await readGameday(file);
   const schedule = scheduleOf(gameday);
   const chosen = await chooseEnvironment(platformOptions(gameday, file, options));
-  if (!chosen) throw new ExpectedError('say for which platform it is written, with --env or --lab, or with environment in the file');
+  if (!chosen) throw new ExpectedError('specify the platform with --env or --lab, or with environment in the file');
   const kinds = await loadKinds();
   const drills = await drillsOfAll(schedule, file, kinds, chosen.environment);
   const input: EmitInput = {
@@ -67,7 +67,7 @@ function emit(input: EmitInput, drills: readonly Scenario[], { emit: target, nam
     case 'github':
       return emitGithub({ ...input, source: requireSource(source), fromMs: realClock.wall(), folder: inRepository(dirname(file)), environmentFile: relative(dirname(file), platform.file) });
     case 'kubernetes':
-      if (image === undefined) throw new ExpectedError('say which image the schedule runs, with --image <registry>/firedrill@sha256:…; there is no public one, so build it from deploy/Dockerfile');
+      if (image === undefined) throw new ExpectedError('specify the image that the schedule runs with --image <registry>/firedrill@sha256:…; there is no public one, so build it from deploy/Dockerfile');
       return emitKubernetes({
         ...input,
         namespace,
@@ -79,10 +79,10 @@ function emit(input: EmitInput, drills: readonly Scenario[], { emit: target, nam
   }
 }
 
-/** firedrill is in no registry of packages, where anybody could publish under its name. */
+/** firedrill is not in any package registry, so anybody could publish under its name. */
 function requireSource(source: string | undefined): string {
   if (source !== undefined && /^git\+(?:https|ssh):\/\/[\w.@:/~+-]+#[0-9a-f]{40}$/.test(source)) return source;
-  throw new ExpectedError(`${source === undefined ? 'say where the workflow installs firedrill from' : `--source is "${source}"; give a repository and a whole commit`}: --source git+https://<where firedrill is>#<commit>`);
+  throw new ExpectedError(`${source === undefined ? 'specify where the workflow installs firedrill from' : `--source is "${source}"; give a repository and a full commit hash`}: --source git+https://<where firedrill is>#<commit>`);
 }
 
 /** Every drill that a slot names or may draw, loaded as it will be run. */
@@ -98,23 +98,23 @@ async function drillsOfAll(schedule: readonly GamedaySlot[], file: string, kinds
   return Promise.all(all.map((drill) => scenarioOf(drill, kinds)));
 }
 
-/** The game day's file, and those of its drills that are no drills of the catalogue, by their paths from its folder. */
+/** The game day's file and its drills that aren't in the catalogue, as paths relative to its folder. */
 function filesOf(schedule: readonly GamedaySlot[], file: string): string[] {
   const named = schedule.flatMap(({ drills = [], draw }) => [...drills.map(({ drill }) => drill), ...(draw && 'drills' in draw.of ? draw.of.drills : [])]);
   const paths = named.filter((drill) => !/^[a-z][a-z0-9-]*$/.test(drill)).map((drill) => relative(dirname(resolve(file)), resolve(dirname(file), drill)));
   const outside = paths.find((path) => path.startsWith('..'));
-  if (outside !== undefined) throw new ExpectedError(`drill ${outside} lies outside of the folder of ${file}, and would not be found where it is run; put it beside it`);
+  if (outside !== undefined) throw new ExpectedError(`drill ${outside} is outside the folder of ${file}, and would not be found at run time; move it into that folder`);
   return [...new Set([basename(file), ...paths])];
 }
 
-/** Zones that faults name; those that are drawn are known at the run only. */
+/** Zones that faults name; randomly drawn ones are only known at run time. */
 function zonesOf(drills: readonly Scenario[]): string[] {
   return [...new Set(drills.flatMap(({ faults }) => faults.flatMap(({ select }) => (typeof select?.zone === 'string' ? [select.zone] : []))))].sort();
 }
 
 function inRepository(folder: string): string {
   const path = relative('.', folder);
-  if (path.startsWith('..')) throw new ExpectedError(`the game day lies outside of the working folder; start this at the root of its repository`);
+  if (path.startsWith('..')) throw new ExpectedError(`the game day is outside the working directory; run this from the root of its repository`);
   return path;
 }
 
@@ -131,7 +131,7 @@ async function write(folder: string, files: readonly EmittedFile[]): Promise<voi
 }
 
 const nextStep: Readonly<Record<EmitOptions['emit'], (folder: string) => string>> = {
-  kubernetes: (folder) => `written to ${folder}; look through it, then: kubectl apply -k ${quoted(folder)}\n`,
-  systemd: (folder) => `written to ${folder}; look through it, then, as root, in that folder: sh install.sh\n`,
-  github: (folder) => `written to ${folder}; look through it, then put ${folder}/.github/workflows into your repository\n`,
+  kubernetes: (folder) => `written to ${folder}; review it, then run: kubectl apply -k ${quoted(folder)}\n`,
+  systemd: (folder) => `written to ${folder}; review it, then run as root in that folder: sh install.sh\n`,
+  github: (folder) => `written to ${folder}; review it, then put ${folder}/.github/workflows into your repository\n`,
 };

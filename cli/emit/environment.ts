@@ -3,7 +3,7 @@ import { inCluster } from '../../runner/environment/index.ts';
 
 /**
  * An environment file as it is used in the cluster that it names: the service account in place of a kubeconfig, a lock that
- * other machines see, and a watchdog that does not go with the pod. What else it says stays as it is, with its comments. Pure.
+ * other machines see, and a watchdog that outlives the pod. Everything else is kept, comments included. Pure.
  */
 export function environmentInCluster(text: string, { namespace, image, account }: { namespace: string; image: string; account: string }): string {
   const file = parseDocument(text);

@@ -6,15 +6,15 @@ import { utcCrons } from './utc-cron.ts';
 export interface GithubInput extends EmitInput {
   /** Where firedrill is installed from: a repository and a commit, as npm takes them. */
   readonly source: string;
-  /** From when on the times in UTC have to hold; milliseconds since 1970. */
+  /** From when the UTC times must be correct; milliseconds since 1970. */
   readonly fromMs: number;
-  /** Where the game day's file is in the repository; its drills and the environment file lie beside it. */
+  /** Where the game day's file is in the repository; its drills and the environment file are next to it. */
   readonly folder: string;
   /** The name of the environment file there. */
   readonly environmentFile: string;
 }
 
-/** By the commits of their releases: a tag can be moved. */
+/** Pinned to the commits of their releases: a tag can be moved. */
 const actions = {
   checkout: 'actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683', // v4.2.2
   setupNode: 'actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020', // v4.4.0
@@ -27,7 +27,7 @@ const actions = {
  * The schedule as a workflow of GitHub Actions. GitHub's cron is UTC only: where a zone changes its clocks there is a line
  * for each of its offsets, and firedrill, which knows the zone, does nothing when it is started by the wrong one. Pure.
  *
- * @throws ExpectedError when UTC can't say an expression
+ * @throws ExpectedError when UTC can't express a schedule
  */
 export function emitGithub({ name, title, recurring, gamedayFile, source, fromMs, folder, environmentFile }: GithubInput): EmittedFile[] {
   const lines = timerGroups(recurring).flatMap((group) => {
@@ -46,12 +46,12 @@ export function emitGithub({ name, title, recurring, gamedayFile, source, fromMs
       { uses: actions.setupNode, with: { 'node-version': '24.21.0' } },
       // Outside of the checkout, whose .npmrc could name programs.
       { run: `cd "$(mktemp -d)" && npm install --global --ignore-scripts "$(npm pack --silent '${source}')"` },
-      { name: 'Which slots have been run', uses: actions.restore, with: { path: '.firedrill/state', key: `firedrill-${name}-never`, 'restore-keys': `firedrill-${name}-` } },
+      { name: 'Restore the record of slots already run', uses: actions.restore, with: { path: '.firedrill/state', key: `firedrill-${name}-never`, 'restore-keys': `firedrill-${name}-` } },
       {
-        name: 'What is due',
+        name: 'Run the slots that are due',
         run: `exec firedrill gameday schedule ${at(gamedayFile)} --once --env ${at(environmentFile)} --state .firedrill/state --out .firedrill/runs`,
       },
-      { name: 'Keep which slots have been run', if: 'always()', uses: actions.save, with: { path: '.firedrill/state', key: `firedrill-${name}-\${{ github.run_id }}-\${{ github.run_attempt }}` } },
+      { name: 'Save the record of slots already run', if: 'always()', uses: actions.save, with: { path: '.firedrill/state', key: `firedrill-${name}-\${{ github.run_id }}-\${{ github.run_attempt }}` } },
       { if: 'always()', uses: actions.uploadArtifact, with: { name: 'runs', path: '.firedrill/runs', 'if-no-files-found': 'ignore', 'include-hidden-files': true } },
     ],
   };
@@ -59,11 +59,11 @@ export function emitGithub({ name, title, recurring, gamedayFile, source, fromMs
 #
 # The schedule "${title.replaceAll(/\s+/g, ' ')}", written by firedrill gameday schedule --emit github.
 #
-# GitHub's cron is UTC only, and knows no daylight-saving time. Where a zone changes its clocks, there is a line for each of
-# its offsets: firedrill goes by the zone itself (see ${gamedayFile}), and ends at once when no slot is due. GitHub starts
-# late when it is busy: a slot that is later than "late" allows is reported as missed. It stops schedules of repositories in
-# which nothing has happened for 60 days. Which slots have been run is kept in the cache of this repository; when GitHub drops
-# that, a slot is still run once for each time that GitHub starts this.
+# GitHub's cron is UTC only and ignores daylight saving time. If a zone changes its clocks, there is one line for each of
+# its offsets: firedrill checks the zone itself (see ${gamedayFile}), and exits at once when no slot is due. GitHub starts
+# late when it is busy: a slot that is later than "late" allows is reported as missed. It disables the schedules of repositories
+# that have been inactive for 60 days. The record of slots already run is kept in this repository's cache; if GitHub evicts
+# it, a slot still runs only once each time GitHub starts this workflow.
 name: ${JSON.stringify(`firedrill: ${title}`)}
 on:
   schedule:

@@ -14,7 +14,7 @@ export interface KubernetesInput extends EmitInput {
 /** The service account of the harness and of its watchdog. */
 export const accountName = 'firedrill';
 
-/** A key has no slash in it: the volume gives each file its path back. */
+/** A key can't contain a slash: the volume restores each file's path. */
 export function configKey(path: string): string {
   return path.replaceAll('/', '__');
 }

@@ -8,7 +8,7 @@ import { startsWithinSeconds, timerGroups, zoneName, type EmittedFile } from './
 
 /**
  * The schedule as CronJobs, with all that they need, as a folder for `kubectl apply -k`. Each CronJob starts firedrill, which
- * runs what is due and ends; which slots have been run is kept on a volume. Pure.
+ * runs what is due and exits; the record of slots already run is kept on a volume. Pure.
  */
 export function emitKubernetes(input: KubernetesInput): EmittedFile[] {
   const { name, title, namespace, roles } = input;
@@ -49,7 +49,7 @@ export function emitKubernetes(input: KubernetesInput): EmittedFile[] {
         failedJobsHistoryLimit: 3,
         jobTemplate: {
           metadata: { labels },
-          // Once: firedrill itself knows what it has begun, and a drill that failed is not to be tried again.
+          // No retries: firedrill tracks what it has started, and a failed drill must not run again.
           spec: { backoffLimit: 0, template: { metadata: { labels, annotations: staysAnnotations }, spec: podOf(input) } },
         },
       },
@@ -68,7 +68,7 @@ export function emitKubernetes(input: KubernetesInput): EmittedFile[] {
 
 /** What is left to pin, for the first line. */
 function pinned(image: string): string {
-  return /@sha256:[0-9a-f]{64}$/.test(image) ? '' : `# Pin the image ${image} to its digest: write this again with --image ${image}@sha256:…\n`;
+  return /@sha256:[0-9a-f]{64}$/.test(image) ? '' : `# Pin the image ${image} to its digest: regenerate this with --image ${image}@sha256:…\n`;
 }
 
 function configMap({ files, environment }: KubernetesInput, metadata: object): object {

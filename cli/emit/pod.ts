@@ -1,16 +1,16 @@
 import { accountName, configKey, type KubernetesInput } from './in-cluster.ts';
 
-/** Whom the image runs as; see deploy/Dockerfile. */
+/** The user that the image runs as; see deploy/Dockerfile. */
 const userId = 65_532;
 const configPath = '/etc/firedrill';
 const dataPath = '/var/lib/firedrill';
 
-/** The pod of one start of the schedule: not root, nothing of its disk to be changed but its volumes. */
+/** The pod for one run of the schedule: not root, and read-only except for its volumes. */
 export function podOf({ name, image, files, gamedayFile, zonesHit }: KubernetesInput): object {
   return {
     serviceAccountName: accountName,
     restartPolicy: 'Never',
-    // Ending it undoes what is broken.
+    // On termination it undoes what is broken.
     terminationGracePeriodSeconds: 1_800,
     ...(zonesHit.length > 0 ? { affinity: awayFrom(zonesHit) } : {}),
     securityContext: { runAsNonRoot: true, runAsUser: userId, runAsGroup: userId, fsGroup: userId, seccompProfile: { type: 'RuntimeDefault' } },
@@ -19,7 +19,7 @@ export function podOf({ name, image, files, gamedayFile, zonesHit }: KubernetesI
         name: 'firedrill',
         image,
         args: ['gameday', 'schedule', `${configPath}/${gamedayFile}`, '--once', '--env', `${configPath}/environment.yaml`, '--state', `${dataPath}/state`, '--out', `${dataPath}/runs`],
-        // By these it knows where it stands, and refuses to hit its own pod, node and zone.
+        // These tell it where it runs, so that it refuses to hit its own pod, node and zone.
         env: [
           field('POD_NAME', 'metadata.name'),
           field('POD_NAMESPACE', 'metadata.namespace'),
@@ -49,7 +49,7 @@ function field(name: string, fieldPath: string): object {
   return { name, valueFrom: { fieldRef: { fieldPath } } };
 }
 
-/** Not in a zone that a drill names: a zone that is drawn is known to the guard only, which then draws another. */
+/** Avoids the zones that drills name. A randomly drawn zone is only known to the guard, which then draws another. */
 function awayFrom(zones: readonly string[]): object {
   const matchExpressions = [{ key: 'topology.kubernetes.io/zone', operator: 'NotIn', values: [...zones] }];
   return { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions }] } } };

@@ -2,7 +2,7 @@ import { addHarnessRules, rolesFor, RuleSet, type Role } from '../../runner/plan
 
 /**
  * What the harness needs besides what its drills do, where the environment file names nothing else: in its own namespace the lock, the
- * watchdog's Job, and the undo records that the two share; in the cluster its nodes, to see where it stands itself.
+ * watchdog's Job, and the undo records that the two share; in the cluster its nodes, to find out where it runs.
  */
 export function ownRights(name: string, namespace: string, labels: Readonly<Record<string, string>>): Role[] {
   const rules = new RuleSet();

@@ -10,7 +10,7 @@ export interface EmittedFile {
 
 /** What is written for another system. */
 export interface EmitInput {
-  /** Of the game day: an identifier. */
+  /** The game day's identifier. */
   readonly name: string;
   readonly title: string;
   readonly recurring: readonly Recurring[];
@@ -20,7 +20,7 @@ export interface EmitInput {
   readonly gamedayFile: string;
   /** The environment file's text. */
   readonly environment: string;
-  /** Of this firedrill. */
+  /** The version of this firedrill. */
   readonly version: string;
 }
 
@@ -33,7 +33,7 @@ export interface TimerGroup {
   readonly of: readonly Recurring[];
 }
 
-/** One timer for each expression and zone: two at one moment would be in each other's way. */
+/** One timer for each expression and zone: two that fire at once would collide. */
 export function timerGroups(recurring: readonly Recurring[]): TimerGroup[] {
   const groups = Map.groupBy(recurring, ({ cron, timeZone }) => `${cron} ${timeZone}`);
   return [...groups.values()].map((of) => ({ name: of[0]!.name, cron: of[0]!.cron, timeZone: of[0]!.timeZone, of }));
@@ -47,7 +47,7 @@ export function zoneName(timeZone: string): string {
   return Number(hours) === 0 ? 'UTC' : `Etc/GMT${sign === '+' ? '-' : '+'}${Number(hours)}`;
 }
 
-/** How long after its slot a run of these may begin at the latest, jitter included; seconds. */
+/** The longest delay after its slot at which one of these runs may start, jitter included; seconds. */
 export function startsWithinSeconds({ of }: TimerGroup): number {
   return Math.ceil(Math.max(...of.map(({ jitterMs, lateMs }) => jitterMs + lateMs)) / 1_000);
 }

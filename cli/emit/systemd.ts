@@ -14,7 +14,7 @@ export function emitSystemd(input: EmitInput): EmittedFile[] {
     {
       path: `${unit}.service`,
       text: `# Pin firedrill ${version} on this machine: npm install --global "$(npm pack --silent git+https://<where firedrill is>#<commit>)"
-# What is due of the schedule "${oneLine(title)}" is run, and the service ends. Started by its timers; by hand:
+# Runs the slots of the schedule "${oneLine(title)}" that are due, then exits. Its timers start it; to start it by hand:
 #   systemctl start ${unit}.service
 [Unit]
 Description=firedrill: ${oneLine(title)}
@@ -24,15 +24,15 @@ After=network-online.target time-sync.target
 [Service]
 Type=oneshot
 ExecStart=/usr/bin/env firedrill gameday schedule ${config}/${gamedayFile} --once --env ${config}/environment.yaml --state /var/lib/${unit}/state --out /var/lib/${unit}/runs
-# What the environment file takes from variables, such as \${env:ETCD_PASSWORD}.
+# Variables that the environment file refers to, such as \${env:ETCD_PASSWORD}.
 EnvironmentFile=-${config}/secrets.env
 User=firedrill
 StateDirectory=${unit}
 StateDirectoryMode=0700
-# Ending it undoes what is broken: it takes as long as that takes.
+# When stopped, it undoes what is broken, which can take a while.
 TimeoutStartSec=infinity
 TimeoutStopSec=30min
-# Only firedrill itself is told to end, and tells its drill; its watchdog outlives it, and undoes what it has left.
+# Only firedrill itself is signalled, and it stops its drill; its watchdog outlives it and undoes anything left over.
 KillMode=process
 OOMPolicy=continue
 NoNewPrivileges=yes
@@ -47,7 +47,7 @@ PrivateTmp=no
     {
       path: 'install.sh',
       text: `#!/bin/sh
-# Puts the units and the files of the schedule in their places, and starts its timers. As root, in this folder.
+# Installs the schedule's units and files, and starts its timers. Run as root, in this folder.
 set -eu
 getent passwd firedrill >/dev/null || useradd --system --home-dir /var/lib/${unit} --shell /usr/sbin/nologin firedrill
 install -d -m 0755 ${config}
@@ -70,10 +70,10 @@ Description=firedrill: when ${of.map((slot) => slot.name).join(', ')} of ${unit}
 
 [Timer]
 ${calendars.map((calendar) => `OnCalendar=${calendar}`).join('\n')}
-# At the minute: the jitter is firedrill's own, which is drawn by the slot.
+# On the minute: firedrill adds its own jitter, which depends on the slot.
 AccuracySec=1s
-# What was due while this machine was off is not made up for when it is on again: firedrill reports it as missed the next
-# time that it is started, and runs what is still in time.
+# Slots that were due while this machine was off are not caught up at boot: firedrill reports them as missed the next
+# time it starts, and runs those that are not too late.
 Persistent=false
 Unit=${unit}.service
 
@@ -83,7 +83,7 @@ WantedBy=timers.target
   };
 }
 
-/** Cron takes either of day of the month and day of the week when both are given; systemd both: so there are two lines. */
+/** Given both a day of the month and a day of the week, cron matches either and systemd requires both: hence two lines. */
 export function onCalendar({ minutes, hours, days, months, weekdays }: CronFields, timeZone: string): string[] {
   const list = (values: readonly number[] | undefined): string => (values === undefined ? '*' : values.map((value) => String(value).padStart(2, '0')).join(','));
   const every = (values: readonly number[], count: number): string => (values.length === count ? '*' : list(values));

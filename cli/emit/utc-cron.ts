@@ -16,8 +16,8 @@ export interface UtcCron {
  * A cron expression of a time zone in UTC, once for each offset that the zone has within two years: one where its clocks are
  * never changed.
  *
- * @param fromMs from when on it is to hold: UTC, milliseconds since 1970
- * @throws ExpectedError when UTC can't say it: a day of the month or a month, at a time that is another day in UTC
+ * @param fromMs from when it must be correct: UTC, milliseconds since 1970
+ * @throws ExpectedError when UTC can't express it: a day of the month or a month, at a time that is another day in UTC
  */
 export function utcCrons(expression: string, timeZone: string, fromMs: number): UtcCron[] {
   const offsets = new Set(Array.from({ length: 50 }, (_, index) => offsetAt(timeZone, fromMs + index * halfMonthMs) / 60_000));
@@ -41,7 +41,7 @@ function shifted(expression: string, timeZone: string, offsetMinutes: number): s
   }
   return [...days].sort(([a], [b]) => a - b).flatMap(([day, byHour]) => {
     if (day !== 0 && (dayField !== '*' || monthField !== '*')) {
-      throw new ExpectedError(`"${expression}" in ${timeZone} is on another day in UTC, and a day of the month or a month can't be told in UTC then; GitHub knows UTC only: choose another time, or days of the week`);
+      throw new ExpectedError(`"${expression}" in ${timeZone} falls on another day in UTC, so its day of the month or month can't be converted, and GitHub only supports UTC; choose another time, or use days of the week`);
     }
     const weekday = weekdays === undefined || day === 0 ? weekdayField : weekdays.map((one) => (one + day + 7) % 7).sort((a, b) => a - b).join(',');
     const alike = Map.groupBy([...byHour], ([, list]) => list.toSorted((a, b) => a - b).join(','));

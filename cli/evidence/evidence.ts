@@ -29,14 +29,14 @@ export interface EvidenceOptions {
 /**
  * `firedrill evidence`: one folder that an auditor can read and check without firedrill.
  *
- * @returns 0, whatever the runs came to
- * @throws ExpectedError for bad input, and when the folder is there already or can't be written
+ * @returns 0, whatever the runs' verdicts
+ * @throws ExpectedError for bad input, and when the folder already exists or can't be written
  */
 export async function evidenceCommand({ since, until, env, runs: kept, signers, against, journals, out }: EvidenceOptions): Promise<ExitCode> {
   const fromMs = momentOf('--since', since);
   const untilMs = until === undefined ? realClock.wall() : momentOf('--until', until);
   if (fromMs >= untilMs) throw new ExpectedError(`--since is ${since}, which is not before ${until ?? 'now'}; give an earlier time`);
-  if (!existsSync(kept)) throw new ExpectedError(`there is no folder ${kept}; say where runs are kept with --runs`);
+  if (!existsSync(kept)) throw new ExpectedError(`there is no folder ${kept}; specify where runs are kept with --runs`);
   const chosen = env !== undefined && existsSync(env) ? (await chooseEnvironment({ env }))?.environment : undefined;
   const isOf = ({ platform, environment }: TestedRun): boolean => env === undefined || (chosen ? platform === platformKey(chosen) : environment === env);
   const isWithin = (at: string): boolean => Date.parse(at) >= fromMs && Date.parse(at) < untilMs;
@@ -58,7 +58,7 @@ export async function evidenceCommand({ since, until, env, runs: kept, signers, 
       const source = join(kept, name);
       requireNoLink(source, journalFileName);
       const { run: judged } = await reportOf(source);
-      if (judged.run.outcome === null && (await isRunning(source, judged.run.id))) throw new ExpectedError('it has no end yet, and seems to be running');
+      if (judged.run.outcome === null && (await isRunning(source, judged.run.id))) throw new ExpectedError('it has not ended, and still seems to be running');
       countOnce(judged.run.id, name);
       const tested = testedRun(judged, await verify(source, name));
       if (!isWithin(tested.startedAt)) return null;
@@ -74,8 +74,8 @@ export async function evidenceCommand({ since, until, env, runs: kept, signers, 
     const isMissed = ({ run }: Receipt): boolean => mayPass({ sinceMs: fromMs, untilMs })(run) && !isHere(run);
     const missing = known.without(seen).filter(isMissed).map((receipt) => ({ folder: receipt.run, why: notHere(receipt) }));
     const evidence = evidenceOf(runs.filter((run) => run !== null), [...odd, ...gamedays.odd, ...missing], { fromMs, untilMs }, gamedays.days);
-    // Mistyped, it would be proof that nothing was tested.
-    if (evidence.runs.length === 0 && others.size > 0) throw new ExpectedError(`--env is ${env}, and no run of this time is of it; there are runs of ${[...others].join(', ')}`);
+    // Otherwise a typo would pass for proof that nothing was tested.
+    if (evidence.runs.length === 0 && others.size > 0) throw new ExpectedError(`--env is ${env}, which has no runs in this period; there are runs in ${[...others].join(', ')}`);
     await folder.finish(evidence, chosen?.signingKey);
     process.stdout.write(`${visibleLines(closing(evidence, folder.path))}\n`);
     return exitCodes.held;
@@ -92,7 +92,7 @@ interface Adding {
   readonly countOnce: (run: string, name: string) => void;
 }
 
-/** Adds those game days that are wanted; what can't be read keeps nothing else back. */
+/** Adds the selected game days; an unreadable one doesn't hold back the others. */
 async function addDays(sources: readonly string[], isWanted: (day: HeldDay) => boolean, { folder, verify, countOnce, journals }: Adding): Promise<{ days: HeldDay[]; odd: Evidence['odd'] }> {
   const days: HeldDay[] = [];
   const odd: { folder: string; why: string }[] = [];
@@ -103,7 +103,7 @@ async function addDays(sources: readonly string[], isWanted: (day: HeldDay) => b
       const day = heldDay(judged, await verify(join(source, dayFileName), basename(source)));
       countOnce(day.day, basename(source));
       if (!isWanted(day)) continue;
-      // What people have filled in as findings is in report.md alone.
+      // The findings that people filled in are only in report.md.
       await folder.add(source, day.day, dayHtml(judged), (file) => file === 'report.md' || (journals && /^day\.(?:ndjson|\d+\.sig)$/.test(file)));
       days.push(day);
     } catch (error) {
@@ -114,7 +114,7 @@ async function addDays(sources: readonly string[], isWanted: (day: HeldDay) => b
   return { days, odd };
 }
 
-/** @throws ExpectedError for a journal that may lead to another of this user's, which nobody meant to hand out */
+/** @throws ExpectedError for a journal that is a link: it may lead to another of this user's journals, not meant to be handed out */
 function requireNoLink(source: string, journal: string): void {
   if (lstatSync(join(source, journal), { throwIfNoEntry: false })?.isSymbolicLink()) throw new ExpectedError('its journal is a link, and links are not followed');
 }

@@ -13,7 +13,7 @@ const sumsFile = 'SHA256SUMS';
 /** The folder for an auditor, in the making. Only its owner can read it. */
 export class EvidenceFolder {
   readonly path: string;
-  /** By run, the name of its folder. */
+  /** Each run's folder name. */
   readonly #runs = new Map<string, string>();
   readonly #files: string[] = [];
 
@@ -21,19 +21,19 @@ export class EvidenceFolder {
     this.path = path;
   }
 
-  /** @throws ExpectedError when it is there already: what was handed over once must not change */
+  /** @throws ExpectedError when it already exists: what was handed over once must not change */
   static async create(path: string): Promise<EvidenceFolder> {
     try {
       await mkdir(path, { mode: privateFolder.mode });
     } catch (error) {
       const isThere = (error as NodeJS.ErrnoException).code === 'EEXIST';
-      throw new ExpectedError(isThere ? `${path} is there already, and evidence is never written over; name another folder with --out` : `${path} can't be made: ${messageOf(error)}`, undefined, { cause: error });
+      throw new ExpectedError(isThere ? `${path} already exists, and evidence is never overwritten; name another folder with --out` : `${path} can't be created: ${messageOf(error)}`, undefined, { cause: error });
     }
     return new EvidenceFolder(path);
   }
 
   /**
-   * Adds the report of a run, or of a game day, and copies of what else is wanted of it.
+   * Adds the report of a run, or of a game day, and copies of its other selected files.
    *
    * @param source its own folder
    * @param isWanted by the names of the files there
@@ -68,7 +68,7 @@ export class EvidenceFolder {
     if (key !== undefined) await writeFile(join(this.path, `${sumsFile}.sig`), await signWithSsh(sums, key), privateFile);
   }
 
-  /** Half of it would be taken for all. */
+  /** A partial folder would be mistaken for a complete one. */
   async remove(): Promise<void> {
     await rm(this.path, { recursive: true });
   }

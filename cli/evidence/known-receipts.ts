@@ -4,9 +4,9 @@ import { ExpectedError, messageOf } from '../../runner/core/index.ts';
 import { keptReceipts, previousOf, receiptsIn, type Receipt } from '../../runner/journal/index.ts';
 import { runNames } from '../../runner/recovery/index.ts';
 
-/** All that says what the records in a folder of runs were: this machine, the runs that followed them, and what the user brings. */
+/** Every receipt for the records in a folder of runs: from this machine, from later runs, and from the user. */
 export interface KnownReceipts {
-  /** Those that the user has brought. */
+  /** The receipts that the user supplied. */
   readonly brought: readonly Receipt[];
   /** For `verifyRun`, of the record in the folder of this name. */
   of(folder: string): (run: string | null) => Receipt[];
@@ -24,15 +24,15 @@ export async function knownReceipts(out: string, against: string | undefined): P
   const kept = await keptReceipts(out, process.env);
   return {
     brought,
-    // By its folder as well: a journal that was made anew may call itself anything.
+    // Also by folder: a rewritten journal may claim any name.
     of: (folder) => (run) => [...new Set([folder, run ?? folder])].flatMap((name) => byRun.get(name) ?? []).concat(kept.get(folder) ?? []),
     without: (here) => [...new Map([...kept.values(), ...byRun.values()].flatMap(([first]) => (first && !here.has(first.run) ? [[first.run, first] as const] : []))).values()],
   };
 }
 
-/** It may have been on another machine, or removed for its age: that is for people to know. */
+/** It may be on another machine, or deleted for its age: only people can know. */
 export function notHere({ from }: Receipt): string {
-  return `it is not here, so nothing can be told of it; there is a receipt ${from}`;
+  return `it is missing, so it can't be verified; there is a receipt ${from}`;
 }
 
 function receiptsAt(path: string): Receipt[] {
@@ -43,6 +43,6 @@ function receiptsAt(path: string): Receipt[] {
   } catch (error) {
     throw new ExpectedError(`--against ${path} can't be read: ${messageOf(error)}`, undefined, { cause: error });
   }
-  if (found.length === 0) throw new ExpectedError(`--against ${path} has no receipt; give what a webhook or a chat got with verdicts, or what firedrill verify --receipts has printed`);
+  if (found.length === 0) throw new ExpectedError(`--against ${path} has no receipt; give the verdict messages that a webhook or chat received, or the output of firedrill verify --receipts`);
   return found;
 }

@@ -24,14 +24,14 @@ const asJson = (data: object): string => JSON.stringify({ schemaVersion: 1, ...d
  * `firedrill verify`: whether the journal of a run or of a game day, and the files that it names, are as they were written.
  *
  * @param name its name below `--out`, its folder, or its journal; undefined: all below `--out`
- * @returns 0 when nothing was changed, as far as can be told, 1 when something was, and 4 when what `--against` asks can't be told
+ * @returns 0 when nothing was changed, as far as we can tell, 1 when something was, and 4 when a record can't be checked against `--against`
  * @throws ExpectedError when there is no such run, or signatures can't be checked here
  */
 export async function verifyCommand(name: string | undefined, options: VerifyOptions): Promise<ExitCode> {
   const { out } = options;
   const path = name === undefined ? undefined : [join(out, name), name].find((one) => existsSync(one));
-  if (name !== undefined && path === undefined) throw new ExpectedError(`there is no run ${name}, here or in ${out}; give its name or folder, or say where runs are kept with --out`);
-  if (path === undefined && !existsSync(out)) throw new ExpectedError(`there is no folder ${out}; say where runs are kept with --out`);
+  if (name !== undefined && path === undefined) throw new ExpectedError(`there is no run ${name}, here or in ${out}; give its name or folder, or specify where runs are kept with --out`);
+  if (path === undefined && !existsSync(out)) throw new ExpectedError(`there is no folder ${out}; specify where runs are kept with --out`);
   const journals = path === undefined ? (await runNames(out)).flatMap((one) => journalIn(join(out, one)) ?? []) : [journalIn(path) ?? path];
   if (!options.receipts) return path === undefined ? verifyAll(journals, options) : verifyOne(journals[0]!, options);
   for (const journal of journals) {
@@ -56,8 +56,8 @@ async function verifyOne(journal: string, { signers, against, json }: VerifyOpti
   const isUnknown = against !== undefined && !known.brought.some(({ run }) => run === own.run);
   const notes = [
     ...own.notes,
-    ...(previous && !before ? [`the run before it, ${previous.run}, is not here: nothing can be told of that one`] : []),
-    ...(isUnknown ? [`${against} has no receipt of it`] : []),
+    ...(previous && !before ? [`the run before it, ${previous.run}, is missing and can't be verified`] : []),
+    ...(isUnknown ? [`${against} has no receipt for it`] : []),
   ];
   const verified = { ...own, notes, changes: [...own.changes, ...(whyNot ? [`the run before it, ${previous.run}: ${whyNot}`] : [])] };
   print(json ? asJson(verified) : verifiedText(verified, basename(folder)));
@@ -73,7 +73,7 @@ async function verifyAll(journals: readonly string[], { out, signers, against, j
     try {
       records.push({ folder, ...(await verifyRun(journal, signers, known.of(folder))) });
     } catch (error) {
-      // One that crashed before its first line has nothing to verify; one that had a receipt had more, and one that has to be signed may have.
+      // A run that crashed before its first line has nothing to verify; but one with a receipt once had more, and one that must be signed may have.
       if (!(error instanceof ExpectedError) || (await receiptOf(journal)) !== undefined) throw error;
       records.push({ folder, run: null, ...(signers !== undefined || known.of(folder)(null).length > 0 ? { changes: [error.message], notes: [] } : { changes: [], notes: [error.message] }) });
     }
@@ -82,7 +82,7 @@ async function verifyAll(journals: readonly string[], { out, signers, against, j
   const changed = records.filter(({ changes }) => changes.length > 0);
   const noted = records.flatMap(({ folder, notes }) => notes.map((note) => ({ folder, note })));
   const lines = [
-    `${count(records.length, 'record')} in ${out}: ${changed.length} changed${missing.length > 0 ? `; ${missing.length} more not here` : ''}`,
+    `${count(records.length, 'record')} in ${out}: ${changed.length} changed${missing.length > 0 ? `; ${missing.length} more missing` : ''}`,
     ...changed.flatMap(({ folder, changes }) => [`${folder}: CHANGED`, ...changes.map((change) => `  ${change}`)]),
     ...missing.map((receipt) => `${receipt.run}: ${notHere(receipt)}`),
     ...[...Map.groupBy(noted, ({ note }) => note)].map(([note, some]) => `note on ${some.length === 1 ? some[0]!.folder : count(some.length, 'record')}: ${note}`),
@@ -94,13 +94,13 @@ async function verifyAll(journals: readonly string[], { out, signers, against, j
 
 /** The answer first, then what it rests on, then what limits it. */
 function verifiedText({ run, lines, changes, proof, signature, receipts = [], notes }: VerifiedRun, folder: string): string {
-  const whole = { signature: 'as it was signed', hashes: 'its hashes fit', none: 'unsigned, and without hashes: nothing can be told' }[proof];
+  const whole = { signature: 'unchanged since it was signed', hashes: 'its hashes match', none: "no signature and no hashes: it can't be verified" }[proof];
   const signer = signature && `signed up to line ${signature.lines} by ${signature.signer === null ? 'the key' : `${signature.signer}, key`} ${signature.key}`;
   return [
     `${run ?? folder}: ${changes.length > 0 ? 'CHANGED' : whole} (${lines} lines)`,
     ...changes.map((change) => `  ${change}`),
     ...(signer === null ? [] : [`  ${signer}`]),
-    ...receipts.map((receipt) => `  up to line ${receipt.lines} it fits the receipt ${receipt.from}`),
+    ...receipts.map((receipt) => `  up to line ${receipt.lines} it matches the receipt ${receipt.from}`),
     ...notes.map((note) => `  note: ${note}`),
   ].join('\n');
 }

@@ -5,7 +5,7 @@ import { FileRefused, readText } from '../../scenarios/read-file.ts';
 import { ExpectedError } from '../../runner/core/index.ts';
 import { acceptedSchema, snapshotSchema, type Acceptance, type Snapshot } from '../../runner/forecast/index.ts';
 
-/** A platform of hundreds of thousands of pods. */
+/** Enough for a platform with hundreds of thousands of pods. */
 const mostSavedBytes = 256 * 1024 * 1024;
 const usualName = 'accepted-risks.yaml';
 
@@ -20,7 +20,7 @@ export async function readSaved(path: string): Promise<Snapshot> {
     value = JSON.parse(await readText(path, mostSavedBytes));
   } catch (error) {
     if (error instanceof FileRefused) throw new ExpectedError(`${path} ${error.message}`, undefined, { cause: error });
-    if (error instanceof SyntaxError) throw new ExpectedError(`${path} is not JSON; give a file that firedrill forecast --save has written`, undefined, { cause: error });
+    if (error instanceof SyntaxError) throw new ExpectedError(`${path} is not JSON; give a file that firedrill forecast --save wrote`, undefined, { cause: error });
     throw error;
   }
   const read = snapshotSchema.safeParse(value);
@@ -30,9 +30,9 @@ export async function readSaved(path: string): Promise<Snapshot> {
 }
 
 /**
- * The risks that may stay.
+ * The accepted risks.
  *
- * @param named by the user; otherwise that beside the environment file, where there is one
+ * @param named by the user; otherwise the one next to the environment file, if any
  * @throws ScenarioError with all that is wrong with the file
  */
 export async function readAccepted(named: string | undefined, environmentFile: string | undefined): Promise<readonly Acceptance[]> {

@@ -7,13 +7,13 @@ import { chooseDrill } from '../drill.ts';
 import { canRun } from '../drills-for.ts';
 import { fitsHere } from '../fitting-drills.ts';
 
-/** The risks without the drills that this platform can't run: whoever tried one would only learn that. */
+/** The risks, without the drills that this platform can't run: suggesting those would only waste time. */
 export async function withFittingProofs(risks: readonly Risk[], environment: Environment): Promise<Risk[]> {
   const kinds = await loadKinds();
   const proofs = new Map(risks.flatMap(({ proof }) => (proof ? [[keyOf(proof), proof] as const] : [])));
   const loaded = await Promise.all([...proofs].map(async ([key, proof]) => ({ key, proof, scenario: (await chooseDrill(proof.drill, kinds, { set: settingTexts(proof.set) })).scenario })));
   const possible = loaded.filter(({ scenario }) => canRun(scenario, environment, kinds));
-  // Those with settings were made for what is there.
+  // Drills with settings were made for this platform.
   const doubtful = possible.filter(({ proof }) => Object.keys(proof.set).length === 0).map(({ scenario }) => scenario);
   const fits = doubtful.length === 0 ? [] : await fitsHere(doubtful, environment, kinds).catch((error: unknown) => {
     // A forecast is made of what can be read, and drills need more than that.

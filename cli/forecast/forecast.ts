@@ -22,9 +22,9 @@ export interface ForecastOptions extends PlatformOptions, Omit<ProveOptions, 'en
 }
 
 /**
- * `firedrill forecast`: what would break. Changes nothing on the platform, but with `--prove`.
+ * `firedrill forecast`: what would break. Changes nothing on the platform, except with `--prove`.
  *
- * @returns 0; with `--fail-on` 1 when there is what must not be, 4 when that can't be told
+ * @returns 0; with `--fail-on` 1 when its condition is met, 4 when that is unknown
  * @throws ExpectedError for bad input, or a platform of which nothing can be read
  */
 export async function forecast(options: ForecastOptions): Promise<number> {
@@ -53,9 +53,9 @@ export async function forecast(options: ForecastOptions): Promise<number> {
 
 /** @throws ExpectedError for options that don't go together */
 function requireFitting({ failOn, compare, from, lab, kubeconfig, prove }: ForecastOptions): void {
-  if (failOn === 'worse' && compare === undefined) throw new ExpectedError('--fail-on worse needs something to compare with: give --compare a file that --save has written');
-  if (from !== undefined && (lab !== undefined || kubeconfig !== undefined)) throw new ExpectedError('--from is a platform as it was: leave --lab and --kubeconfig out');
-  if (prove && (from !== undefined || kubeconfig !== undefined)) throw new ExpectedError('--prove breaks something: name a platform that is there by an environment file, which says what may be hit; firedrill init writes one');
+  if (failOn === 'worse' && compare === undefined) throw new ExpectedError('--fail-on worse needs something to compare with: give --compare a file that --save wrote');
+  if (from !== undefined && (lab !== undefined || kubeconfig !== undefined)) throw new ExpectedError('--from reads a saved snapshot: omit --lab and --kubeconfig');
+  if (prove && (from !== undefined || kubeconfig !== undefined)) throw new ExpectedError('--prove breaks something: name a live platform with an environment file, which defines what may be hit; firedrill init writes one');
 }
 
 async function see({ from }: ForecastOptions, platform: NamedPlatform | undefined): Promise<Snapshot> {

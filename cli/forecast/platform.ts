@@ -15,7 +15,7 @@ export interface PlatformOptions {
   readonly context?: string;
 }
 
-/** A platform that is there, and the file that names it. */
+/** A live platform, and the file that names it. */
 export interface NamedPlatform {
   readonly environment: Environment;
   /** Undefined for a kubeconfig alone. */
@@ -26,19 +26,19 @@ export interface NamedPlatform {
  * The platform that the user means.
  *
  * @returns undefined where none is named
- * @throws ExpectedError when two are, or there is no such one
+ * @throws ExpectedError when two are, or it doesn't exist
  */
 export async function namedPlatform({ kubeconfig, context, ...options }: PlatformOptions): Promise<NamedPlatform | undefined> {
   if (kubeconfig === undefined) {
     if (context !== undefined) throw new ExpectedError('--context needs --kubeconfig, the file that has it');
     return chooseEnvironment(options);
   }
-  if (options.env !== undefined || options.lab !== undefined) throw new ExpectedError('give --kubeconfig, --env or --lab, one of them');
+  if (options.env !== undefined || options.lab !== undefined) throw new ExpectedError('give only one of --kubeconfig, --env and --lab');
   const chosen = context ?? (await currentContext(kubeconfig));
   return { environment: environmentSchema.parse({ name: chosen, kubernetes: { kubeconfig: resolve(kubeconfig), context: chosen } }), file: undefined };
 }
 
-/** It may change at any time, which harms nobody who only reads. */
+/** It may change at any time, which is harmless when only reading. */
 async function currentContext(kubeconfig: string): Promise<string> {
   const { currentContext: name } = await readKubeconfig(kubeconfig, '');
   if (name === undefined) throw new ExpectedError(`${kubeconfig} has no current context; name one with --context`);

@@ -43,17 +43,17 @@ export async function provingRuns({ claims }: Pick<Forecast, 'claims'>, out: str
 /**
  * Runs the drills that settle the most important claims, after asking. What the environment refuses is named and left out.
  *
- * @returns what of it has to be told by an exit code: that something is still broken, or that it was interrupted; else 0
+ * @returns the exit code if it must be passed on (something is still broken, or it was interrupted); else 0
  */
 export async function prove({ claims }: Forecast, environment: Environment, options: ProveOptions): Promise<number> {
   const { env, lab, out, yes, json, allowProtected } = options;
   const say = (line: string): void => void process.stderr.write(`${visibleLines(line)}\n`);
   const allowed = await withinPolicy(mostImportant(claims), environment, await loadKinds(), { allowProtected, say });
   if (allowed.length === 0) {
-    say('no claim is left that a drill could settle here');
+    say('no claims are left that a drill could test here');
     return exitCodes.held;
   }
-  for (const { says } of allowed) say(`to be settled: ${says}`);
+  for (const { says } of allowed) say(`to be tested: ${says}`);
   const suite = await writeSuite(allowed, out);
   const exitCode = await gateCommand([suite], {
     ...(env === undefined ? {} : { env: [env] }), ...(lab === undefined ? {} : { lab: [lab] }),
@@ -78,12 +78,12 @@ async function withinPolicy(claims: readonly Claim[], environment: Environment, 
 /** JSON is YAML. @throws ExpectedError when it can't be written */
 async function writeSuite(claims: readonly Claim[], out: string): Promise<string> {
   const path = join(out, `${runId('forecast', realClock.wall())}.yaml`);
-  const suite = { name: 'forecast', title: 'Settles what a forecast claims', drills: claims.map(({ proof: { drill, set } }, index) => ({ drill, id: `claim-${index + 1}`, set })) };
+  const suite = { name: 'forecast', title: 'Tests the claims of a forecast', drills: claims.map(({ proof: { drill, set } }, index) => ({ drill, id: `claim-${index + 1}`, set })) };
   try {
     await mkdir(out, privateFolder);
     replaceFile(path, `${JSON.stringify(suite, null, 2)}\n`);
   } catch (error) {
-    throw new ExpectedError(`${path} could not be written: ${messageOf(error)}; say where to keep runs with --out`, undefined, { cause: error });
+    throw new ExpectedError(`${path} could not be written: ${messageOf(error)}; specify where to keep runs with --out`, undefined, { cause: error });
   }
   return path;
 }

@@ -19,7 +19,7 @@ export async function readBaseline(source: string, path: string): Promise<{ base
   return { baseline: parseBaseline(await fileOnMain(path), name), source: name };
 }
 
-/** CI systems check out one branch only: what they have of main is what they fetched. */
+/** CI systems check out one branch only: main only exists as a remote branch there. */
 async function fileOnMain(path: string): Promise<string> {
   try {
     return await fileOn('main', path);

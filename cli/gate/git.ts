@@ -9,8 +9,8 @@ const run = promisify(execFile);
 const mostBytes = 32 * 1024 * 1024;
 
 /**
- * @param folder where git is asked
- * @returns what git says
+ * @param folder where git runs
+ * @returns git's output
  * @throws ExpectedError with git's own last line
  */
 async function git(folder: string, what: string, args: readonly string[], variables: NodeJS.ProcessEnv = {}): Promise<string> {
@@ -36,13 +36,13 @@ export async function repositoryTop(folder: string): Promise<string | undefined>
 }
 
 /**
- * What has changed, from the top of the repository; of a file that was renamed both names.
+ * What has changed, from the top of the repository; both names of a renamed file.
  *
  * @param range as git takes it: `origin/main...HEAD`
  * @throws ExpectedError
  */
 export async function changedPaths(range: string): Promise<string[]> {
-  if (!/^[^\s-]\S*$/.test(range)) throw new ExpectedError(`--changed is "${range}"; give a range of git, such as origin/main...HEAD`);
+  if (!/^[^\s-]\S*$/.test(range)) throw new ExpectedError(`--changed is "${range}"; give a git range, such as origin/main...HEAD`);
   const listed = await git('.', `--changed ${range}`, ['diff', '--name-only', '--no-renames', '-z', range, '--']);
   return listed.split('\0').filter((path) => path !== '');
 }
@@ -54,7 +54,7 @@ export async function fileOn(branch: string, path: string): Promise<string> {
 
 /**
  * The newest commit of a branch, as `origin` has it: a pull request may have been checked out under any name, and a tag may have any.
- * Only a repository without that remote goes by its own branch.
+ * Only a repository without that remote uses its own branch.
  *
  * @throws ExpectedError when it wasn't fetched
  */
@@ -71,7 +71,7 @@ export async function commitOfBranch(branch: string): Promise<string> {
 /** Writes the files of a commit into a folder, and leaves the checkout and its index alone. @param index a file that git may make for it */
 export async function copyCommit(top: string, commit: string, { to, index }: { readonly to: string; readonly index: string }): Promise<void> {
   await mkdir(to, privateFolder);
-  // With a work tree of its own, git goes by the commit's .gitattributes and not by those of the checkout.
+  // With a work tree of its own, git uses the commit's .gitattributes, not the checkout's.
   const variables = { GIT_INDEX_FILE: index, GIT_WORK_TREE: to };
   await git(top, `commit ${commit}`, ['-c', 'core.sparseCheckout=false', 'read-tree', '--reset', '-u', '--no-recurse-submodules', commit], variables);
 }

@@ -14,7 +14,7 @@ export interface NamedPlatforms {
   readonly own: NamedPlatform;
   /** By the names that the suite gives them. */
   readonly others: ReadonlyMap<string, NamedPlatform>;
-  /** Whoever runs this has named a platform: what the suite's file names besides is refused. */
+  /** The user named a platform, so any other that the suite's file names is refused. */
   readonly closed: boolean;
 }
 
@@ -22,7 +22,7 @@ export interface NamedPlatforms {
 const withName = /^([a-z][a-z0-9-]*)=(.*)$/s;
 
 /**
- * Only the text says which environment is meant, never which files there are: a pull request can add files.
+ * Only the text says which environment is meant, never which files exist: a pull request can add files.
  *
  * @param known the environments of the suite
  * @throws ExpectedError when one is named that the suite doesn't have, or is named twice
@@ -39,20 +39,20 @@ export function namedPlatforms(words: PlatformWords, known: readonly string[]): 
       }
       const said = `--${flag} ${word}`;
       if (!known.includes(name)) {
-        const there = known.length === 0 ? 'nothing to run names an environment' : `the suite has ${known.join(', ')}`;
-        throw new ExpectedError(`${said} is for the environment ${name}, and ${there}; ${flag === 'env' ? `a file of that name is written --env ./${word}` : 'give the name of a lab'}`);
+        const there = known.length === 0 ? 'none of the drills names an environment' : `the suite has ${known.join(', ')}`;
+        throw new ExpectedError(`${said} is for the environment ${name}, and ${there}; ${flag === 'env' ? `for a file of that name, write --env ./${word}` : 'give the name of a lab'}`);
       }
       if (value === '') throw new ExpectedError(`${said} names nothing; give --env ${name}=<file> or --lab ${name}=<lab>`);
       if (others.has(name)) throw new ExpectedError(`${said} names environment ${name} a second time; name it once`);
       others.set(name, { [flag]: value });
     }
   }
-  // In a lab of its own, --env was added by this program and not by whoever started it.
+  // In a temporary lab, --env was added by this program, not by the user.
   const chosen = own.env !== undefined || own.lab !== undefined;
   return { own, others, closed: others.size > 0 || (chosen && !ownLab()) };
 }
 
-/** The same words of `--env`, each with another file in place of its own. */
+/** The same `--env` arguments, each with its file replaced. */
 export async function withEachFile(words: readonly string[], other: (file: string) => Promise<string>): Promise<string[]> {
   const changed: string[] = [];
   for (const word of words) {

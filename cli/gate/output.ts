@@ -15,7 +15,7 @@ export interface GateOutput {
   end(result: GateResult, paths: readonly string[]): void;
 }
 
-/** A line for each run as it ends, and a table in the end; with `json` a JSON object a line. */
+/** A line for each run as it ends, and a table at the end; with `json`, one JSON object per line. */
 export async function gateOutput(out: NodeJS.WriteStream, { json, all }: { json: boolean; all: number }): Promise<GateOutput> {
   return json ? jsonOutput(out) : textOutput(out, all, (await styleFor(out)) ?? plainStyle);
 }
@@ -27,7 +27,7 @@ function textOutput(out: NodeJS.WriteStream, all: number, style: Style): GateOut
     onEvent(event) {
       if (event.type === 'ended') print(endedLine(event.ended, (done += 1), all, style));
       if (event.type === 'waiting') print(style.faint(`  waiting until the environment is healthy: ${event.lacks.join('; ')}`));
-      // What is under way is of interest where somebody looks on.
+      // Progress only matters when somebody is watching.
       if (event.type === 'begun' && out.isTTY) print(style.faint(`  ${nameOfRun(event.planned)} …`));
     },
     end(result, paths) {
@@ -61,7 +61,7 @@ function jsonOutput(out: NodeJS.WriteStream): GateOutput {
   };
 }
 
-/** That the JUnit file can be written, before anything is run for it. @throws ExpectedError */
+/** Checks that the JUnit file can be written, before anything runs. @throws ExpectedError */
 export function requireWritable(path: string): void {
   try {
     mkdirSync(dirname(path), privateFolder);
@@ -71,7 +71,7 @@ export function requireWritable(path: string): void {
   }
 }
 
-/** What GitHub is told, where the gate runs there: a summary of the step, and what broke beside the drills' lines. */
+/** On GitHub Actions: writes the step summary, and annotates the drills' lines with what broke. */
 export function tellGitHub(result: GateResult, variables: NodeJS.ProcessEnv, out: NodeJS.WriteStream): void {
   const summary = variables['GITHUB_STEP_SUMMARY'];
   if (summary !== undefined && summary !== '') appendFileSync(summary, stepSummary(result));

@@ -9,14 +9,14 @@ import { shellWords } from '../shell-words.ts';
 import { requireMayRun } from '../trust/may-run.ts';
 import type { NamedPlatforms } from './named-platforms.ts';
 
-/** A platform as the commands that work on it take it. */
+/** A platform, in the form that commands take it. */
 export interface Platform {
   readonly environment: Environment;
   /** `--env <file>` or `--lab <name>`. */
   readonly flags: readonly string[];
 }
 
-/** By what drills call their environments; null is that of the command line. */
+/** Keyed by the drills' environment names; null is the one from the command line. */
 export type Platforms = ReadonlyMap<string | null, Platform>;
 
 export interface PlatformInput {
@@ -28,9 +28,9 @@ export interface PlatformInput {
 }
 
 /**
- * The platforms that these drills need. One that the command line names goes before what the suite says of it.
+ * The platforms that these drills need. One that the command line names overrides the suite's.
  *
- * @throws ExpectedError when one can't be found, two are one, or the command line names some and not these
+ * @throws ExpectedError when one can't be found, two are the same, or the command line names only some of them
  */
 export async function platformsFor({ suite, file, drills, named, yes }: PlatformInput): Promise<Platforms> {
   const keys = [...new Set(drills.map(({ environment }) => environment))];
@@ -40,7 +40,7 @@ export async function platformsFor({ suite, file, drills, named, yes }: Platform
   for (const key of keys) {
     const platform = key === null ? named.own : (named.others.get(key) ?? bySuite.get(key)!);
     const chosen = await chooseEnvironment(platform);
-    if (!chosen) throw new ExpectedError('say which platform to run it on, with --env or --lab');
+    if (!chosen) throw new ExpectedError('specify the platform to run on with --env or --lab');
     if (key !== null && platform === bySuite.get(key) && platform.env !== undefined) await requireMayRun({ ...chosen, by: file ?? '', yes, words: wordsFor(key, platform) });
     platforms.set(key, { environment: chosen.environment, flags: platformWords(platform) });
   }
@@ -48,7 +48,7 @@ export async function platformsFor({ suite, file, drills, named, yes }: Platform
   return platforms;
 }
 
-/** Paths in a suite begin in its folder. */
+/** Paths in a suite are relative to its folder. */
 function fromFolderOf(file: string | undefined, { env, lab }: SuitePlatform): NamedPlatform {
   if (env === undefined) return { lab };
   return { env: resolve(env) === env ? env : join(file === undefined ? '.' : dirname(file), env) };
@@ -57,7 +57,7 @@ function fromFolderOf(file: string | undefined, { env, lab }: SuitePlatform): Na
 function notNamed(platforms: ReadonlyMap<string, NamedPlatform>, file: string | undefined): string {
   const names = [...platforms.keys()].join(', ');
   const words = [...platforms].map(([key, platform]) => wordsFor(key, platform)).join(' ');
-  return `${file} has drills for ${platforms.size === 1 ? 'environment' : 'environments'} ${names}, and the command line names others only: what it doesn't name is not reached. If you mean what the suite says, add: ${words}`;
+  return `${file} has drills for ${platforms.size === 1 ? 'environment' : 'environments'} ${names}, but the command line names only others, and firedrill won't use a platform that it doesn't name. To use the suite's, add: ${words}`;
 }
 
 /** As the command line names it. */
@@ -65,15 +65,15 @@ function wordsFor(key: string, { env, lab }: NamedPlatform): string {
   return shellWords(env === undefined ? ['--lab', `${key}=${lab}`] : ['--env', `${key}=${env}`]);
 }
 
-/** Beside each other, what one drill breaks the other would measure; the second would be refused by the lock. */
+/** Run side by side, one drill would measure what the other breaks; and the lock would refuse the second. */
 function refuseOneTwice(platforms: Platforms): void {
   const seen = new Map<string, string>();
   for (const [key, { environment }] of platforms) {
-    const name = key ?? 'that of the command line';
+    const name = key ?? 'the one on the command line';
     const lock = environment.lock?.file ?? JSON.stringify([environment.lock?.lease ?? platformKey(environment), environment.kubernetes?.context]);
     for (const same of [platformKey(environment), lock]) {
       const other = seen.get(same);
-      if (other !== undefined && other !== name) throw new ExpectedError(`environments ${other} and ${name} are one platform, or have one lock: one drill at a time can run there; name it once`);
+      if (other !== undefined && other !== name) throw new ExpectedError(`environments ${other} and ${name} are the same platform or share a lock, so only one drill can run there at a time; name it once`);
       seen.set(same, name);
     }
   }

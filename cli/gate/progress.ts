@@ -8,10 +8,10 @@ import { roundsOf, type GateDrill, type GateEvent } from '../../runner/campaigns
 const fileName = 'progress.json';
 const progressSchema = z.object({ suite: z.string(), all: z.number(), done: z.number(), next: z.string().nullable() });
 
-/** How far a gate has come, for those who watch. */
+/** A gate's progress, for those who watch. */
 export type GateProgress = z.output<typeof progressSchema>;
 
-/** Keeps the gate's folder up to date with how far it has come. */
+/** Keeps the gate's folder up to date with its progress. */
 export function gateProgress(folder: string, suite: string, drills: readonly GateDrill[]): (event: GateEvent) => void {
   const waiting = roundsOf(drills).map(nameOfRun);
   const all = waiting.length;
@@ -29,7 +29,7 @@ export function gateProgress(folder: string, suite: string, drills: readonly Gat
   };
 }
 
-/** Undefined where the folder is no gate's. */
+/** Undefined if the folder is not a gate's. */
 export function readGateProgress(folder: string): GateProgress | undefined {
   try {
     return progressSchema.parse(JSON.parse(readFileSync(join(folder, fileName), 'utf8')));

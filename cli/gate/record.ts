@@ -20,7 +20,7 @@ const recordSchema = z.object({
 /** What a gate leaves behind for `firedrill baseline update`, and for programs. */
 export type GateRecord = z.output<typeof recordSchema>;
 
-/** The name of a gate: beside those of runs, and in the order of time with them. */
+/** A gate's name: it sorts by time among the names of runs. */
 export function gateId(wallMs: number): string {
   return runId('gate', wallMs);
 }
@@ -31,7 +31,7 @@ export function makeGateFolder(out: string, gate: string): string {
   try {
     mkdirSync(folder, privateFolder);
   } catch (error) {
-    throw new ExpectedError(`${folder} can't be made: ${messageOf(error)}; say where to keep runs with --out`);
+    throw new ExpectedError(`${folder} can't be created: ${messageOf(error)}; specify where to keep runs with --out`);
   }
   return folder;
 }
@@ -53,19 +53,19 @@ export function writeRecord(folder: string, result: GateResult, baselinePath: st
 }
 
 /**
- * What a gate has left.
+ * Reads a gate's record.
  *
  * @param gate its name; the newest in `out` by default
  * @throws ExpectedError when there is none
  */
 export function readRecord(out: string, gate?: string): GateRecord {
   const name = gate ?? newest(out);
-  if (name === undefined) throw new ExpectedError(`there is no gate in ${out}; run one first: firedrill gate …, or say where with --out`);
+  if (name === undefined) throw new ExpectedError(`there is no gate in ${out}; run one first: firedrill gate …, or specify its folder with --out`);
   const path = join(out, name, fileName);
   try {
     return recordSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
   } catch (error) {
-    throw new ExpectedError(`${path} is not what a gate leaves: ${messageOf(error)}; give the name of a gate in ${out}`);
+    throw new ExpectedError(`${path} is not a gate's record: ${messageOf(error)}; give the name of a gate in ${out}`);
   }
 }
 

@@ -16,7 +16,7 @@ export interface SubprocessRunnerInput {
   readonly platforms: Platforms;
   /** Where runs are kept. */
   readonly out: string;
-  /** Where what runs say is kept, a file each. */
+  /** Where the runs' output is kept, a file for each. */
   readonly folder: string;
   /** The targets of all runs are drawn from it. */
   readonly seed: number;
@@ -24,8 +24,8 @@ export interface SubprocessRunnerInput {
 }
 
 /**
- * Runs the drills of a gate: each run is a process of its own, the very command that a user would give. What one does to itself
- * hurts no other, its exit code is true, and it goes on, and undoes, when the gate is killed.
+ * Runs the drills of a gate. Each run is its own process, the same command that a user would type: its crash can't hurt other runs,
+ * its exit code is reliable, and it keeps going and undoes its faults if the gate is killed.
  */
 export function subprocessRunner(input: SubprocessRunnerInput): GateRunner {
   const { platforms, out } = input;
@@ -40,7 +40,7 @@ export function subprocessRunner(input: SubprocessRunnerInput): GateRunner {
 
 function firedrill(args: readonly string[], stdio: ['ignore', number | 'pipe', number | 'pipe']): ChildProcess {
   const [node, ...program] = thisProgram();
-  // The gate writes the step's summary itself, one for all.
+  // The gate writes the step's summary itself, one for all runs.
   return spawn(node!, [...program, ...args], { stdio, env: { ...process.env, GITHUB_STEP_SUMMARY: '' } });
 }
 
@@ -52,7 +52,7 @@ async function runOnce(planned: PlannedRun, signal: AbortSignal, { drills, platf
   const run = runId(drill.name, wallMs);
   const words = drillWords({ drill: source, set, seed: Math.floor(rng.next() * 2 ** 32) }, platforms.get(drill.environment)!.flags, allowProtected);
   const path = join(folder, `${run}.log`);
-  // Into a file and no pipe: a run goes on, and undoes, when the gate is killed.
+  // A file, not a pipe: the run must keep going and undo its faults if the gate is killed.
   const log = openSync(path, 'wx', privateFile.mode);
   const child = firedrill(['run', ...words, '--out', out, '--id', run, '--yes'], ['ignore', log, log]);
   closeSync(log);
@@ -80,6 +80,6 @@ async function look(flags: readonly string[], signal: AbortSignal): Promise<read
   child.stderr!.setEncoding('utf8').on('data', (text: string) => void (stderr += text));
   const { code } = await childEnd(child, signal, 'SIGKILL');
   const told: readonly (number | null)[] = [exitCodes.held, exitCodes.inconclusive];
-  if (stdout === '' || !told.includes(code)) throw new ExpectedError(stderr.trim().split('\n').at(-1) || `firedrill health ended with exit code ${code}`);
+  if (stdout === '' || !told.includes(code)) throw new ExpectedError(stderr.trim().split('\n').at(-1) || `firedrill health exited with code ${code}`);
   return (JSON.parse(stdout) as { lacks: readonly Lack[] }).lacks;
 }

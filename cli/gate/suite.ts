@@ -19,7 +19,7 @@ export interface ChosenSuite {
   readonly suite: Suite;
   /** Its file, as messages name it; undefined for drills that were named one by one. */
   readonly file: string | undefined;
-  /** Where its baseline is, when nobody says otherwise. */
+  /** The default path of its baseline. */
   readonly baselinePath: string;
 }
 
@@ -46,7 +46,7 @@ async function suiteText(name: string): Promise<string | undefined> {
     const text = await readText(name, sizeLimitBytes);
     return isSuite(text) ? text : undefined;
   } catch (error) {
-    // What is wrong with it is told by who looks for a drill.
+    // The drill loader reports what is wrong with it.
     if (error instanceof FileRefused) return undefined;
     throw error;
   }
@@ -65,7 +65,7 @@ export interface LoadedDrill {
 /**
  * Loads every drill of a suite, before anything is run.
  *
- * @param repeat in place of what the suite says
+ * @param repeat overrides the suite's
  * @throws ScenarioError, ExpectedError
  */
 export async function loadDrills({ suite, file }: ChosenSuite, kinds: Kinds, repeat: number | undefined): Promise<LoadedDrill[]> {
@@ -81,7 +81,7 @@ export async function loadDrills({ suite, file }: ChosenSuite, kinds: Kinds, rep
   );
 }
 
-/** A path counts from the suite's folder; a name is one of the catalogue. */
+/** A path is relative to the suite's folder; a name refers to the catalogue. */
 function sourceOf({ drill }: SuiteDrill, folder: string): string {
   if (!/[/.]/.test(drill)) return drill;
   return resolve(drill) === drill ? drill : join(folder, drill);
@@ -100,7 +100,7 @@ interface DrillInput {
 async function gateDrill({ suite, listed, scenario, source, suiteFile, top, repeat }: DrillInput): Promise<GateDrill> {
   const { file, text } = await findDrill(source);
   const place: Place = suiteFile === undefined || listed.line === null ? { file: fromTop(file, top), line: 1 } : { file: fromTop(suiteFile, top), line: listed.line };
-  // A drill of an installed catalogue is in no change that anybody could look at.
+  // A drill from an installed catalogue is not part of any diff that could be annotated.
   const isOurs = !fromTop(file, top).startsWith('..') && !file.split('/').includes('node_modules');
   return {
     id: listed.id,

@@ -4,19 +4,19 @@ import type { Part } from './source.ts';
 
 /** Why there is no fault for kinds that aren't about pods. */
 const refused: Readonly<Record<string, string>> = {
-  PhysicalMachineChaos: 'firedrill does this to machines by itself, which it selects by role, zone or tags: see network-slow, cpu-pressure and the like',
+  PhysicalMachineChaos: 'firedrill has its own faults for machines, selected by role, zone or tags: see network-slow, cpu-pressure and the like',
   BlockChaos: 'there is no fault for the block devices of nodes; disk-slow slows down the disk of a process',
   GCPChaos: otherClouds,
   AzureChaos: otherClouds,
 };
 
-/** One object of Chaos Mesh; a Schedule says when, and is otherwise what it starts. */
+/** One object of Chaos Mesh; a Schedule is treated as the experiment that it starts. */
 export function fromChaosMesh(root: Part): Experiment {
   const isSchedule = root.text('kind') === 'Schedule';
   const kind = (isSchedule ? root.text('spec', 'type') : root.text('kind')) ?? '';
   const spec = isSchedule ? root.at('spec', templateKey(kind)) : root.at('spec');
   if (isSchedule) {
-    root.leave('firedrill gameday schedule runs drills by a calendar', 'spec', 'schedule');
+    root.leave('firedrill gameday schedule runs drills on a calendar', 'spec', 'schedule');
     for (const key of ['historyLimit', 'concurrencyPolicy', 'startingDeadlineSeconds']) root.take('spec', key);
   }
   const name = identifierOf(root.text('metadata', 'name') ?? '', identifierOf(kind, 'experiment'));
@@ -27,7 +27,7 @@ export function fromChaosMesh(root: Part): Experiment {
   return { ...about(root, name), faults: typeof piece === 'string' ? [] : [{ name, piece, atMs: 0, lastsMs }], remarks: [...remarks] };
 }
 
-/** Templates are walked from the entry: each begins when those before it are over, and ends with the one that it belongs to. */
+/** Templates are walked from the entry: each begins when its predecessors end, and ends at the latest with its parent. */
 export function fromWorkflow(root: Part): Experiment {
   const name = identifierOf(root.text('metadata', 'name') ?? '', 'workflow');
   const namespace = root.text('metadata', 'namespace') ?? 'default';
@@ -48,7 +48,7 @@ export function fromWorkflow(root: Part): Experiment {
     if (type === 'Parallel') return Math.min(endMs, Math.max(atMs, ...children.map((child) => walk(child, atMs, endMs, within))));
     if (type === 'Suspend') return endMs;
     if (atMs >= untilMs) {
-      template.leave('its turn never comes: what it belongs to is over before, or what comes before it has no deadline');
+      template.leave('it is never reached: its parent ends first, or an earlier step has no deadline');
       return endMs;
     }
     const steps = stepsOf(type, template, { name: called, atMs, ...(endMs === Infinity ? {} : { lastsMs: endMs - atMs }) }, namespace, remarks);
@@ -57,13 +57,13 @@ export function fromWorkflow(root: Part): Experiment {
     return endMs;
   };
   walk(root.text('spec', 'entry') ?? '', 0, Infinity, []);
-  for (const [called, template] of templates) if (!reached.has(called)) template.leave('nothing that is carried over leads to it');
+  for (const [called, template] of templates) if (!reached.has(called)) template.leave('no step that was carried over leads to it');
   return { ...about(root, name), faults, remarks: [...remarks] };
 }
 
 function stepsOf(type: string, template: Part, step: Omit<Step, 'piece'>, namespace: string, remarks: Set<string>): Step[] | string {
-  if (type === 'Task') return 'it runs a command, and may decide by it what comes next: a drill from a file runs none';
-  if (type === 'StatusCheck') return 'a probe asks this all the time: add one of kind http';
+  if (type === 'Task') return "it runs a command, and may branch on its result: drill files can't run commands";
+  if (type === 'StatusCheck') return 'a probe checks this continuously: add one of kind http';
   const schedule = type === 'Schedule' ? template.at('schedule') : undefined;
   const kind = schedule?.text('type') ?? type;
   const spec = (schedule ?? template).at(templateKey(kind));
@@ -72,24 +72,24 @@ function stepsOf(type: string, template: Part, step: Omit<Step, 'piece'>, namesp
   const ownMs = lengthMs(spec.text('duration'));
   if (!schedule) return [{ ...step, piece, lastsMs: Math.min(ownMs ?? Infinity, step.lastsMs ?? Infinity) }];
   const everyMs = lengthMs(/^@every\s+(\S+)$/.exec(schedule.text('schedule') ?? '')?.[1]);
-  if (everyMs === undefined || step.lastsMs === undefined) return 'how often it happens depends on the calendar: write a fault for each time';
+  if (everyMs === undefined || step.lastsMs === undefined) return 'how often it happens depends on the calendar: write a fault for each occurrence';
   schedule.take('concurrencyPolicy');
   schedule.take('historyLimit');
-  if (step.lastsMs <= everyMs) return 'its deadline comes before its first time';
+  if (step.lastsMs <= everyMs) return 'its deadline comes before its first occurrence';
   return repeated({ ...step, atMs: step.atMs + everyMs, piece, lastsMs: ownMs }, { everyMs, times: Math.ceil(step.lastsMs / everyMs) - 1 }, remarks);
 }
 
-/** What a drill has for the `spec` of an object, or of a template in a workflow. Whatever concerns pods, Chaos Mesh does for the drill, too. */
+/** The drill's equivalent of an object's `spec`, or of a workflow template. Faults on pods are still injected by Chaos Mesh. */
 function pieceOf(kind: string, spec: Part, namespace: string, remarks: Set<string>): Carried {
   if (kind === 'AWSChaos') return onAws(spec);
   if (!chaosKinds.some((known) => known === kind)) return refused[kind] ?? `there is no fault for ${kind} (firedrill explain chaos-mesh)`;
-  if (spec.text('remoteCluster') !== undefined) return 'it is about another cluster: import it without remoteCluster, and name that cluster in the environment file';
+  if (spec.text('remoteCluster') !== undefined) return 'it targets another cluster: import it without remoteCluster, and name that cluster in the environment file';
   const select = podsOf(spec, namespace, remarks);
   if (typeof select === 'string') return select;
   if (kind === 'PodChaos' && spec.text('action') === 'pod-kill') return { kind: 'pod-kill', graceSeconds: spec.number('gracePeriod') ?? 0, select };
   const isNetwork = kind === 'NetworkChaos' && spec.at('target').value !== undefined;
   const peers = isNetwork ? podsOf(spec.at('target'), namespace, remarks) : undefined;
-  if (typeof peers === 'string') return `of its target: ${peers}`;
+  if (typeof peers === 'string') return `in its target: ${peers}`;
   const own = new Set(['selector', 'mode', 'value', 'duration', 'scheduler', ...(isNetwork ? ['target'] : [])]);
   const rest = spec.items().filter(({ key }) => !own.has(key));
   for (const { part } of rest) part.take();
@@ -99,10 +99,10 @@ function pieceOf(kind: string, spec: Part, namespace: string, remarks: Set<strin
 function onAws(spec: Part): Carried {
   const kind = { 'ec2-stop': 'instance-stop', 'ec2-restart': 'instance-reboot' }[spec.text('action') ?? ''];
   const instance = spec.text('ec2Instance');
-  if (kind === undefined) return 'volume-detach takes all data volumes of a machine, and this one of them';
+  if (kind === undefined) return "volume-detach detaches all of a machine's data volumes, but this detaches only one";
   if (instance === undefined) return 'it names no instance';
-  spec.leave('the environment file says which account and region this is', 'awsRegion');
-  spec.leave('credentials are no part of a drill', 'secretName');
+  spec.leave('the environment file sets the account and region', 'awsRegion');
+  spec.leave("credentials don't belong in a drill", 'secretName');
   return { kind, select: { names: [instance] } };
 }
 
@@ -116,19 +116,19 @@ function about(root: Part, name: string): Pick<Experiment, 'name' | 'title' | 'w
   return { name, title: `What ${name} of Chaos Mesh breaks`, why: 'To see that it recovers.', tags: [], probes: [] };
 }
 
-/** The pods that it means; in words why they can't be selected. A selection that could only be said in part would hit others. */
+/** The pods that it selects, or why they can't be selected. A selection that is only partly expressed would hit other pods. */
 function podsOf(spec: Part, ownNamespace: string, remarks: Set<string>): NonNullable<Piece['select']> | string {
   const mode = spec.text('mode') ?? 'all';
   const pick = mode === 'one' || mode === 'all' ? { one: 1, all: 'all' }[mode] : pickOf(mode, spec.text('value'));
   if (mode === 'one' || mode === 'all') spec.leave(`it has no meaning with mode: ${mode}`, 'value');
-  if (pick === undefined) return 'how many are hit is left to chance there: a drill takes a number or a share';
-  if (typeof pick === 'string' && pick.endsWith('%')) remarks.add('a share of the pods is rounded up by Chaos Mesh, and down here');
+  if (pick === undefined) return 'it hits a random number of pods: a drill takes a number or a share';
+  if (typeof pick === 'string' && pick.endsWith('%')) remarks.add('Chaos Mesh rounds a share of the pods up, and firedrill rounds it down');
   const chosen = pick === 'all' ? {} : { pick };
   const [named, ...more] = spec.items('selector', 'pods').map(({ key, part }) => ({ namespace: key, names: part.items().flatMap((one) => one.part.text() ?? []) }));
-  // What else it says does not count then.
+  // The rest of the selector is ignored then.
   if (named) return more.length > 0 ? inOne : { ...named, ...chosen };
   const unknown = spec.items('selector').find(({ key }) => !['namespaces', 'labelSelectors', 'nodes'].includes(key));
-  if (unknown) return `pods can't be selected by ${unknown.key}, and without it this would hit others`;
+  if (unknown) return `pods can't be selected by ${unknown.key}, and ignoring that would hit other targets`;
   const namespaces = spec.items('selector', 'namespaces').flatMap(({ part }) => part.text() ?? []);
   const nodes = spec.items('selector', 'nodes').flatMap(({ part }) => part.text() ?? []);
   if (namespaces.length > 1 || nodes.length > 1) return inOne;
@@ -136,7 +136,7 @@ function podsOf(spec: Part, ownNamespace: string, remarks: Set<string>): NonNull
   return { namespace: namespaces[0] ?? ownNamespace, ...(labels.length > 0 && { labels: Object.fromEntries(labels) }), ...(nodes[0] !== undefined && { node: nodes[0] }), ...chosen };
 }
 
-const inOne = 'a fault selects in one namespace, and on one node';
+const inOne = 'a fault can only select in one namespace and on one node';
 
 function pickOf(mode: string, value = ''): number | string | undefined {
   if (mode === 'fixed-percent' && Number(value) === 100) return 'all';

@@ -5,7 +5,7 @@ import type { Part } from './source.ts';
 type Select = NonNullable<Piece['select']>;
 type Carry = (given: Part, remarks: Set<string>) => Carried;
 
-/** Functions of the toolkit's drivers by their packages, without their modules, which moved with the years. */
+/** Functions of the toolkit's drivers by package, without their modules, which have moved over the years. */
 const actions: Readonly<Record<string, Readonly<Record<string, Carry>>>> = {
   chaosk8s: {
     terminate_pods: killPods,
@@ -15,7 +15,7 @@ const actions: Readonly<Record<string, Readonly<Record<string, Carry>>>> = {
     rollout_deployment: (given) => ({ kind: 'rollout-restart', select: { namespace: given.text('ns') ?? 'default', owner: 'deployment/*', names: [given.text('name') ?? ''] } }),
     drain_nodes(given) {
       const select = nodesOf(given);
-      given.leave('an eviction is tried again as long as within says', 'timeout');
+      given.leave('an eviction is retried for the duration set by within', 'timeout');
       return typeof select === 'string' ? select : { kind: 'node-drain', deleteEmptyDirData: isTrue(given, 'delete_pods_with_local_storage'), select };
     },
   },
@@ -27,7 +27,7 @@ const actions: Readonly<Record<string, Readonly<Record<string, Carry>>>> = {
     restart_instances: (given) => instances({ kind: 'instance-reboot' }, given, 'all'),
     terminate_random_instances(given, remarks) {
       const [group, ...more] = given.items('asg_names').flatMap(({ part }) => part.text() ?? []);
-      if (group === undefined || more.length > 0) return 'a fault is about one Auto Scaling Group, by its name: write one for each';
+      if (group === undefined || more.length > 0) return 'a fault targets one Auto Scaling Group, by name: write one for each';
       const [zone, count, percent] = [given.text('az'), given.number('instance_count'), given.number('instance_percent')];
       if (zone === undefined && count === undefined) remarks.add(atLeastOne);
       const pick = zone === undefined ? { pick: count ?? `${percent ?? 100}%` } : { zone };
@@ -35,15 +35,15 @@ const actions: Readonly<Record<string, Readonly<Record<string, Carry>>>> = {
     },
   },
 };
-/** What takes back a fault of that kind. */
+/** The actions that undo a fault of that kind. */
 const ends: Readonly<Record<string, string>> = { start_instances: 'instance-stop', uncordon_node: 'node-drain' };
 
-const commands = 'a drill from a file runs no program and calls no address; firedrill during measures a command of yours';
-const others = 'and without it this would hit others';
+const commands = "drill files can't run programs or call URLs; firedrill during measures a command of yours";
+const others = 'and ignoring that would hit other targets';
 
-/** An experiment: its actions one after another, with the pauses between them. What no action ends lasts until the rollbacks. */
+/** An experiment: its actions one after another, with the pauses between them. A fault that no action ends lasts until the rollbacks. */
 export function fromChaosToolkit(root: Part): Experiment {
-  const title = root.text('title') ?? 'An experiment of the Chaos Toolkit';
+  const title = root.text('title') ?? 'A Chaos Toolkit experiment';
   for (const key of ['version', 'contributions']) root.take(key);
   root.leave('the environment file says how the platform is reached', 'secrets');
   leaveConfiguration(root);
@@ -56,13 +56,13 @@ export function fromChaosToolkit(root: Part): Experiment {
   const pause = (part: Part, when: 'before' | 'after'): void => {
     const seconds = part.number('pauses', when);
     atMs += (seconds ?? 0) * 1_000;
-    if (seconds === undefined) part.leave('it is no number of seconds', 'pauses', when);
+    if (seconds === undefined) part.leave('it is not a number of seconds', 'pauses', when);
   };
   for (const { part } of root.items('method')) {
     pause(part, 'before');
     const name = part.text('name') ?? 'action';
     const ended = ends[part.at('provider').text('func') ?? ''];
-    if (part.text('type') !== 'action') part.leave('probes of a drill ask all the time, not at one step');
+    if (part.text('type') !== 'action') part.leave("a drill's probes run continuously, not at one step");
     else if (ended !== undefined) {
       part.leave(`firedrill undoes ${ended} by itself, at this time`);
       for (const [index, step] of faults.entries()) if (step.piece.kind === ended) faults[index] = { lastsMs: atMs - step.atMs, ...step };
@@ -88,10 +88,10 @@ function actionOf(provider: Part, remarks: Set<string>): Carried {
   return carry ? withoutVariables(given) ?? carry(given, remarks) : `there is no fault like ${called} (firedrill list faults)`;
 }
 
-/** What a variable stands for may be known at run time alone. */
+/** A variable's value may only be known at run time. */
 function withoutVariables(given: Part): string | undefined {
   const text = unknownIn(given.value);
-  return text === undefined ? undefined : `it is about ${text}, which has no value in this file: write it under configuration`;
+  return text === undefined ? undefined : `it uses ${text}, which has no value in this file: set it under configuration`;
 }
 
 function isTrue(given: Part, key: string): boolean {
@@ -104,16 +104,16 @@ function scale(given: Part): Carried {
 }
 
 function killPods(given: Part, remarks: Set<string>): Carried {
-  if ((given.text('name_pattern') ?? given.text('name')) !== undefined) return `pods can't be selected by a pattern of their names, ${others}`;
+  if ((given.text('name_pattern') ?? given.text('name')) !== undefined) return `pods can't be selected by a name pattern, ${others}`;
   const text = given.text('label_selector');
   const labels = labelsIn(text);
   if (text !== undefined && !labels) return `pods can't be selected by ${text}, ${others}`;
   const quantity = given.number('qty') ?? 1;
   const isShare = given.text('mode') === 'percentage' && quantity < 100;
   const pick = isTrue(given, 'all') || (given.text('mode') === 'percentage' && !isShare) ? 'all' : isShare ? `${quantity}%` : quantity;
-  if (isShare) remarks.add('a share of the pods is rounded up by the toolkit, and down here');
+  if (isShare) remarks.add('the toolkit rounds a share of the pods up, and firedrill rounds it down');
   given.take('order');
-  if (!isTrue(given, 'rand') && pick !== 'all') remarks.add('pods are drawn here; the toolkit takes the first by name or age');
+  if (!isTrue(given, 'rand') && pick !== 'all') remarks.add('firedrill picks pods at random; the toolkit takes the first by name or age');
   const graceSeconds = given.number('grace_period') ?? -1;
   return { kind: 'pod-kill', ...(graceSeconds >= 0 && { graceSeconds }), select: { namespace: given.text('ns') ?? 'default', ...(labels && { labels }), ...(pick !== 'all' && { pick }) } };
 }
@@ -128,12 +128,12 @@ function nodesOf(given: Part): Select | string {
   return { ...(node !== undefined && { node }), ...(labels && { labels }), ...(pick !== undefined && { pick }) };
 }
 
-/** @param pick how many it takes where it doesn't name them */
+/** @param pick how many it takes when it doesn't name them */
 function instances(piece: Piece, given: Part, pick: 1 | 'all'): Carried {
-  if (isTrue(given, 'force')) given.leave('machines shut down in an orderly way here', 'force');
+  if (isTrue(given, 'force')) given.leave('firedrill shuts machines down gracefully', 'force');
   const names = [...given.items('instance_ids').flatMap(({ part }) => part.text() ?? []), ...[given.text('instance_id') ?? []].flat()];
   if (names.length > 0) {
-    // They don't count then.
+    // They are ignored then.
     for (const key of ['az', 'filters']) given.take(key);
     return { ...piece, select: { names } };
   }
@@ -175,6 +175,6 @@ function probeOf(part: Part): Experiment['probes'][number][] {
     provider.take('module');
     return [{ name, piece: { kind: 'workload-available', select: { namespace: given.text('ns') ?? 'default', owner: 'deployment/*', names: [given.text('name') ?? ''] } } }];
   }
-  part.leave(withoutVariables(part) ?? 'there is no probe that asks this (firedrill list probes)');
+  part.leave(withoutVariables(part) ?? 'no probe checks this (firedrill list probes)');
   return [];
 }

@@ -15,10 +15,10 @@ const mostBytes = 1_000_000;
 const say = (line: string): void => void process.stdout.write(`${visibleLines(line)}\n`);
 
 /**
- * `firedrill import`: writes drills from the experiments of other tools, and says line by line what they don't have.
+ * `firedrill import`: writes drills from other tools' experiments, and lists line by line what was left out.
  *
- * @returns 0 when there is a drill of each experiment, 4 when one had nothing that could be carried over
- * @throws ExpectedError when a file can't be read or has no experiment, or a drill would be written over
+ * @returns 0 when every experiment became a drill, 4 when one had nothing that could be carried over
+ * @throws ExpectedError when a file can't be read or has no experiment, or a drill would be overwritten
  */
 export async function importCommand(files: readonly string[], { to }: { readonly to: string }): Promise<number> {
   const vocabulary = await loadKinds();
@@ -26,7 +26,7 @@ export async function importCommand(files: readonly string[], { to }: { readonly
   let isWhole = true;
   for (const file of files) {
     const { experiments, left } = convert(await textOf(file), file);
-    if (experiments.length === 0) throw new ExpectedError(`${file} has no experiment of Chaos Toolkit, LitmusChaos (ChaosEngine), Chaos Mesh or AWS FIS`);
+    if (experiments.length === 0) throw new ExpectedError(`${file} has no Chaos Toolkit, LitmusChaos (ChaosEngine), Chaos Mesh or AWS FIS experiment`);
     for (const experiment of experiments) {
       if (experiment.faults.length === 0) {
         isWhole = false;
@@ -37,12 +37,12 @@ export async function importCommand(files: readonly string[], { to }: { readonly
       const path = join(to, `${named.name}.yaml`);
       const text = drillText(named);
       const parameters = Object.keys((parse(text) as { parameters?: object }).parameters ?? {});
-      // An address fits wherever an experiment may have a variable.
+      // A URL is valid wherever an experiment may have a variable.
       const set = Object.fromEntries(parameters.map((one) => [one, 'http://a/']));
       const wrong = problemOf(() => loadScenario(text, { file: path, vocabulary, set }));
       if (wrong !== undefined) {
         isWhole = false;
-        say(`${file}: ${experiment.name}: no drill, as it would be wrong: ${wrong}`);
+        say(`${file}: ${experiment.name}: no drill, as it would be invalid: ${wrong}`);
         continue;
       }
       await write(to, path, text);
@@ -67,7 +67,7 @@ function problemOf(load: () => void): string | undefined {
 }
 
 function summary({ faults, probes }: Experiment): string {
-  const watched = probes.length === 0 ? 'a probe and an SLO that suit them: look whether they are yours' : `${probes.length} of its probes`;
+  const watched = probes.length === 0 ? 'a default probe and SLO were added: check that they suit you' : `${probes.length} of its probes`;
   return `${faults.map(({ piece }) => piece.kind).join(', ')}; ${watched}`;
 }
 
@@ -88,7 +88,7 @@ function freeName(name: string, used: Set<string>): string {
 }
 
 async function write(folder: string, path: string, text: string): Promise<void> {
-  if (existsSync(path)) throw new ExpectedError(`${path} is there already; give another folder with --to, or remove it`);
+  if (existsSync(path)) throw new ExpectedError(`${path} already exists; give another folder with --to, or remove it`);
   try {
     await mkdir(folder, { recursive: true });
     await writeFile(path, text, { flag: 'wx' });

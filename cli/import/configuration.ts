@@ -4,9 +4,9 @@ import type { Part } from './source.ts';
 
 type Document = Readonly<Record<string, unknown>>;
 
-/** What a drill's text begins with where it is a parameter: no file has it by chance. */
+/** The prefix that marks a string as a parameter: no file contains it by accident. */
 const mark = '\u0001';
-/** What may be one: these are texts, and taken as they are. */
+/** The keys that may be parameters: their values are strings, used as they are. */
 const texts: ReadonlySet<string> = new Set(['az', 'instance_id', 'instance_ids', 'name', 'ns', 'url', 'Values']);
 
 /** The parameter that a text stands for. */
@@ -35,7 +35,7 @@ export function withConfiguration(document: Document): Document {
     if (Array.isArray(value)) return value.map(fill);
     if (isMapping(value)) return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, fill(item)]));
     if (typeof value !== 'string') return value;
-    // A variable alone keeps its type: a number stays one.
+    // A variable on its own keeps its type: a number stays a number.
     const alone = /^\$\{(\w+)\}$/.exec(value)?.[1];
     if (alone !== undefined && known.has(alone)) return known.get(alone);
     if (alone !== undefined && asked.has(alone)) return `${mark}${identifierOf(alone, 'value')}`;
@@ -44,15 +44,15 @@ export function withConfiguration(document: Document): Document {
   return { ...document, ...Object.fromEntries(['steady-state-hypothesis', 'method'].filter((key) => key in document).map((key) => [key, fill(document[key])])) };
 }
 
-/** Tells of what may have another value there. */
+/** Reports the values that may differ when the toolkit runs it. */
 export function leaveConfiguration(root: Part): void {
   for (const { part } of root.items('configuration')) {
     if (!isMapping(part.value) || isAsked(part.value)) part.take();
-    else part.leave(valueOf(part.value) === undefined ? 'the toolkit looks its value up as it runs: write the value here' : 'its default counts here, and not the variable of the environment');
+    else part.leave(valueOf(part.value) === undefined ? 'the toolkit looks its value up at run time: write the value here' : 'its default is used, not the environment variable');
   }
 }
 
-/** The toolkit takes it from its environment, and nothing in its place. */
+/** The toolkit reads it from an environment variable, with no default. */
 function isAsked(given: unknown): boolean {
   return isMapping(given) && given['type'] === 'env' && given['default'] === undefined;
 }

@@ -30,7 +30,7 @@ function experimentsIn(root: Part): Experiment[] {
   // As `aws fis get-experiment-template` prints it, and as it is created.
   const template = root.at('experimentTemplate').value === undefined ? root : root.at('experimentTemplate');
   if (isTemplate(template)) return [fromFis(template)];
-  // What else a stack has is no experiment.
+  // The rest of a stack is not an experiment.
   for (const { key, part } of root.items()) if (key !== 'Resources') part.take();
   return root.items('Resources').flatMap(({ key, part }) => {
     const isExperiment = part.at('Type').value === 'AWS::FIS::ExperimentTemplate';

@@ -22,7 +22,7 @@ export function drillText({ name, title, why, tags, faults, probes, remarks }: E
       kind,
       ...(atMs > 0 && { at: formatDuration(atMs) }),
       ...(lengthsMs[index]! > 0 && { for: formatDuration(lengthsMs[index]!) }),
-      // Elsewhere each selects on its own, whatever others have hit.
+      // In other tools, each fault selects independently of what the others have hit.
       ...(faults.length > 1 && { overlaps: true }),
       ...rest,
     })),
@@ -40,19 +40,19 @@ function lengthOf({ piece, lastsMs = 0 }: Step): number {
   return isOverAtOnce(piece) ? 0 : lastsMs;
 }
 
-/** No text of others means a parameter of the drill, but for those that are to: they are added to `parameters`. */
+/** Escapes foreign strings so that none is read as a drill parameter, except the marked ones: those are added to `parameters`. */
 function asTexts(value: unknown, parameters: Record<string, object>): unknown {
   if (typeof value === 'string') {
     const name = parameterIn(value);
     if (name === undefined) return value.startsWith('$$') || reference.test(value) ? `$${value}` : value;
-    parameters[name] = { description: 'as in the configuration of the experiment' };
+    parameters[name] = { description: "from the experiment's configuration" };
     return `$${name}`;
   }
   if (Array.isArray(value)) return value.map((item) => asTexts(item, parameters));
   return isMapping(value) ? Object.fromEntries(Object.entries(value).map(([key, item]) => [key, asTexts(item, parameters)])) : value;
 }
 
-/** What notices such a fault, where the experiment watched nothing that could be carried over. */
+/** The default probe for such a fault, used when none of the experiment's probes could be carried over. */
 function watching({ kind, select = {} }: Piece): { name: string; piece: Piece } {
   const { namespace, labels, owner } = select;
   const where = parameterIn(String(namespace)) === undefined ? ` in ${String(namespace)}` : '';
@@ -61,7 +61,7 @@ function watching({ kind, select = {} }: Piece): { name: string; piece: Piece } 
   return { name: 'instances run', piece: { kind: 'instances-running' } };
 }
 
-/** With a number behind those that were there before. */
+/** Adds a number to duplicates. */
 function distinct(names: readonly string[]): string[] {
   const seen = new Map<string, number>();
   return names.map((name) => {

@@ -1,6 +1,6 @@
 import { parseDuration } from '../../scenarios/duration.ts';
 
-/** A fault or a probe as a drill has it, but for its name. */
+/** A fault or a probe as a drill has it, without its name. */
 export interface Piece {
   readonly kind: string;
   readonly select?: Readonly<Record<string, unknown>>;
@@ -14,11 +14,11 @@ export interface Step {
   readonly name: string;
   readonly piece: Piece;
   readonly atMs: number;
-  /** How long it lasts there; left out where nothing ends it. */
+  /** How long it lasts in the original; omitted if nothing ends it. */
   readonly lastsMs?: number | undefined;
 }
 
-/** What can be said in a drill of somebody else's experiment. */
+/** The part of a foreign experiment that a drill can express. */
 export interface Experiment {
   readonly name: string;
   readonly title: string;
@@ -26,11 +26,11 @@ export interface Experiment {
   readonly tags: readonly string[];
   readonly faults: readonly Step[];
   readonly probes: readonly { readonly name: string; readonly piece: Piece; readonly objective?: object }[];
-  /** What is carried over, and not quite the same. */
+  /** What was carried over with a slightly different meaning. */
   readonly remarks: readonly string[];
 }
 
-/** A length of time as these tools write it, in milliseconds: seconds, `1m30s`, or `PT5M`. */
+/** A duration as these tools write it, in milliseconds: seconds, `1m30s`, or `PT5M`. */
 export function lengthMs(text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   if (/^\d+(\.\d+)?$/.test(text)) return Number(text) * 1_000;
@@ -39,49 +39,49 @@ export function lengthMs(text: string | undefined): number | undefined {
   return parseDuration(text);
 }
 
-/** `app=web,tier=front`; undefined for what says more than that labels have values. */
+/** `app=web,tier=front`; undefined for anything but equality selectors. */
 export function labelsIn(text: string | undefined): Record<string, string> | undefined {
   if (text === undefined) return undefined;
   const pairs = text.split(',').map((part) => /^([^=!\s()]+)\s*={1,2}\s*([^=!\s()]+)$/.exec(part.trim()));
   return pairs.every((pair) => pair !== null) ? Object.fromEntries(pairs.map((pair) => [pair[1]!, pair[2]!])) : undefined;
 }
 
-/** A name as drills have them: of small letters, digits and dashes. */
+/** A valid drill name: lowercase letters, digits and dashes. */
 export function identifierOf(text: string, otherwise: string): string {
   const name = text.toLowerCase().replaceAll(/[^a-z0-9]+/g, '-').replaceAll(/^[^a-z]+|-+$/g, '').slice(0, 50).replace(/-+$/, '');
   return name || otherwise;
 }
 
-/** Kills and restarts: they have an end of their own. */
+/** Kills and restarts: they end by themselves. */
 const atOnce: ReadonlySet<string> = new Set(['pod-kill', 'container-signal', 'instance-reboot', 'instance-terminate', 'node-loss', 'process-kill', 'rollout-restart']);
 
 export function isOverAtOnce({ kind, spec }: Piece): boolean {
   return atOnce.has(kind) || (kind === 'chaos-mesh' && (spec as { action?: unknown }).action === 'container-kill');
 }
 
-/** Of more the drill would be mostly faults. */
+/** With more, the drill would be mostly faults. */
 const mostRepeats = 20;
 
 export function repeated(step: Step, { everyMs, times }: { readonly everyMs: number; readonly times: number }, remarks: Set<string>): Step[] {
-  if (times > mostRepeats) remarks.add(`${step.name} happens ${times} times there, and ${mostRepeats} times here`);
+  if (times > mostRepeats) remarks.add(`${step.name} happens ${times} times in the original, and ${mostRepeats} times in the drill`);
   return Array.from({ length: Math.min(times, mostRepeats) }, (_, index) => ({ ...step, atMs: step.atMs + index * everyMs }));
 }
 
 const endlessMs = 5 * 60_000;
 
-/** With an end for what has none there. */
+/** Gives an end to faults that have none in the original. */
 export function ended(experiment: Experiment): Experiment {
   const isEndless = ({ piece, lastsMs = Infinity }: Step): boolean => lastsMs === Infinity && !isOverAtOnce(piece);
-  const remarks = experiment.faults.filter(isEndless).map(({ name }) => `${name} lasts until somebody ends it there, and 5 minutes here: change its for`);
+  const remarks = experiment.faults.filter(isEndless).map(({ name }) => `${name} has no end in the original, and lasts 5 minutes in the drill: adjust its for key`);
   const faults = experiment.faults.map((step) => (isEndless(step) ? { ...step, lastsMs: endlessMs } : step));
   return { ...experiment, faults, remarks: [...experiment.remarks, ...new Set(remarks)] };
 }
 
-/** As much less processor time as a busy neighbour in the same container would take. */
+/** Cuts CPU time by as much as a busy process in the same container would use. */
 export function throttled(loadPercent: number): { readonly to: string } {
   return { to: `${Math.min(90, Math.max(10, 100 - Math.round(loadPercent)))}%` };
 }
 
-export const otherClouds = 'firedrill reaches machines of this cloud by ssh alone, and switches none of them off';
-export const atLeastOne = 'a share that comes to less than one is one here, and none there';
-export const throttleRemark = 'processor time is taken by lowering the CPU limit of the container, not by busy processes in it: it needs a limit, and load';
+export const otherClouds = "firedrill can only reach this cloud's machines over ssh, and can't power them off";
+export const atLeastOne = 'a share that comes to less than one target hits one in the drill, but none in the original';
+export const throttleRemark = "CPU time is reduced by lowering the container's CPU limit, not by running busy processes in it: the container needs a limit and some load";

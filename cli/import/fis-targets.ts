@@ -10,10 +10,10 @@ export interface Select {
   readonly [key: string]: unknown;
 }
 
-const others = 'and without it this would hit others';
+const others = 'and ignoring that would hit other targets';
 const zonePaths = ['Placement.AvailabilityZone', 'AvailabilityZone'];
 
-/** What a target of a template means; in words why it can't be selected. */
+/** What a template's target selects, or why it can't be selected. */
 export function targetOf(target: Part): Select | string {
   const pick = pickOf(target.text('selectionMode') ?? 'ALL');
   const chosen = pick === 'all' ? {} : { pick };
@@ -35,7 +35,7 @@ export function targetOf(target: Part): Select | string {
 
 function podsOf(target: Part, chosen: object): Select | string {
   const given = target.at('parameters');
-  given.leave('the environment file says which cluster this is', 'clusterIdentifier');
+  given.leave('the environment file sets the cluster', 'clusterIdentifier');
   const [namespace, type, value = ''] = ['namespace', 'selectorType', 'selectorValue'].map((key) => given.text(key));
   const labels = labelsIn(value);
   if (type === 'labelSelector' && labels) return { namespace, labels, ...chosen };

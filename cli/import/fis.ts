@@ -9,7 +9,7 @@ interface Action {
   remark(text: string): void;
 }
 
-/** What a drill has for the actions of FIS, by their ids. */
+/** The drill's equivalent of each FIS action, by its id. */
 const actions: Readonly<Record<string, (action: Action) => Carried>> = {
   'aws:ec2:stop-instances'({ given, select }) {
     given.take('completeIfInstancesTerminated');
@@ -18,18 +18,18 @@ const actions: Readonly<Record<string, (action: Action) => Carried>> = {
   'aws:ec2:terminate-instances': ({ select }) => ({ kind: 'instance-terminate', how: 'shutdown', select }),
   'aws:ec2:reboot-instances': ({ select }) => ({ kind: 'instance-reboot', select }),
   'aws:ec2:asg-insufficient-instance-capacity-error'({ given, select, remark }) {
-    if ((given.number('percentage') ?? 100) < 100) return 'asg-launch-failure fails every launch, and this a part of them';
+    if ((given.number('percentage') ?? 100) < 100) return 'asg-launch-failure fails every launch, but this fails only some';
     const zones = given.text('availabilityZoneIdentifiers')?.split(',').map((zone) => zone.trim()) ?? [];
-    if (zones.length > 1) return 'a fault is about one zone: write one for each';
-    if (zones[0] !== undefined) remark(`a group that is also in other zones than ${zones[0]} can't launch there either`);
+    if (zones.length > 1) return 'a fault targets one zone: write one for each';
+    if (zones[0] !== undefined) remark(`a group that is also in zones other than ${zones[0]} can't launch there either`);
     return { kind: 'asg-launch-failure', select: { ...select, ...(zones[0] !== undefined && { zone: zones[0] }) } };
   },
   'aws:network:disrupt-connectivity'({ given, select }) {
     const scope = { all: 'all', 'availability-zone': 'zone' }[given.text('scope') ?? ''];
-    if (scope === undefined) return 'zone-partition cuts subnets off from other zones, or from everything, and this from something else';
+    if (scope === undefined) return 'zone-partition cuts subnets off from other zones, or from everything, but this cuts them off from something else';
     const { tags, zone, pick, names } = select;
-    if (names !== undefined || pick !== undefined) return 'zone-partition takes subnets by their tags, and all that have them';
-    if (zone === undefined) return 'zone-partition is about one zone: filter the subnets by AvailabilityZone';
+    if (names !== undefined || pick !== undefined) return 'zone-partition selects subnets by their tags, and takes all that match';
+    if (zone === undefined) return 'zone-partition targets one zone: filter the subnets by AvailabilityZone';
     return { kind: 'zone-partition', scope, ...(tags !== undefined && { subnets: tags }), select: { zone } };
   },
   'aws:eks:pod-delete'({ given, select }) {
@@ -45,29 +45,29 @@ const actions: Readonly<Record<string, (action: Action) => Carried>> = {
 
 const endsMachines: ReadonlySet<string> = new Set(['instance-stop', 'instance-terminate', 'instance-reboot']);
 
-/** Why there is none of the others, by how their ids begin. */
+/** Why the other actions have no equivalent, by the prefix of their ids. */
 const refused: readonly (readonly [start: string, why: string])[] = [
-  ['aws:eks:pod-', 'a drill does this to pods through Chaos Mesh alone: see firedrill explain chaos-mesh'],
-  ['aws:eks:inject-kubernetes-custom-resource', 'it makes an object of another tool: import that object itself'],
+  ['aws:eks:pod-', 'a drill can only do this to pods through Chaos Mesh: see firedrill explain chaos-mesh'],
+  ['aws:eks:inject-kubernetes-custom-resource', "it creates another tool's object: import that object itself"],
   ['aws:eks:terminate-nodegroup-instances', 'node-loss does this, and selects nodes by their labels, such as eks.amazonaws.com/nodegroup'],
-  ['aws:ec2:send-spot-instance-interruptions', 'no fault warns an instance before its end; instance-terminate ends it without'],
-  ['aws:ec2:api-insufficient-instance-capacity-error', 'it is about the calls of a role; asg-launch-failure fails the launches of Auto Scaling Groups'],
+  ['aws:ec2:send-spot-instance-interruptions', 'no fault warns an instance before terminating it; instance-terminate gives no warning'],
+  ['aws:ec2:api-insufficient-instance-capacity-error', "it affects a role's API calls; asg-launch-failure fails the launches of Auto Scaling Groups"],
   ['aws:arc:start-zonal-autoshift', 'it breaks nothing: write it under respond, as zonal-shift'],
-  ['aws:cloudwatch:assert-alarm-state', 'a drill has probes and SLOs in place of alarms'],
-  ['aws:ssm:start-automation-execution', 'a drill from a file runs no commands of its own'],
+  ['aws:cloudwatch:assert-alarm-state', 'a drill has probes and SLOs instead of alarms'],
+  ['aws:ssm:start-automation-execution', "drill files can't run commands"],
 ];
 
-/** A template, as the API has it or CloudFormation: each action begins when those before it are over. */
+/** A template in API or CloudFormation form: each action begins when its predecessors end. */
 export function fromFis(root: Part, name = 'fis-experiment'): Experiment {
-  const title = root.text('description') ?? 'An experiment of AWS FIS';
+  const title = root.text('description') ?? 'An AWS FIS experiment';
   for (const key of ['id', 'arn', 'creationTime', 'lastUpdateTime', 'targetAccountConfigurationsCount', 'targets', 'tags']) root.take(key);
-  root.leave('the environment file says with which rights drills run', 'roleArn');
+  root.leave('the environment file sets the credentials that drills run with', 'roleArn');
   for (const key of ['logConfiguration', 'experimentReportConfiguration']) root.leave('every run writes its journal and its reports', key);
   root.leave('a selection that matches nothing is an error in a drill', 'experimentOptions', 'emptyTargetResolutionMode');
-  if (root.text('experimentOptions', 'accountTargeting') === 'multi-account') root.leave('a drill is about one account', 'experimentOptions', 'accountTargeting');
+  if (root.text('experimentOptions', 'accountTargeting') === 'multi-account') root.leave('a drill targets one account', 'experimentOptions', 'accountTargeting');
   for (const { part } of root.items('stopConditions')) {
     if (part.at('source').value === 'none') part.take();
-    else part.leave('say under abort which probe must not be bad, and for how long');
+    else part.leave('specify under abort which probe may fail, and for how long, before the drill is aborted');
   }
   const all = new Map(root.items('actions').map(({ key, part }) => [key, part]));
   const remarks = new Set<string>();
@@ -89,7 +89,7 @@ export function fromFis(root: Part, name = 'fis-experiment'): Experiment {
     known.set(`${atMs} ${JSON.stringify(piece)}`, called);
     return [{ name: called, piece, atMs, lastsMs: lengthOf(part) }];
   });
-  // A drill begins one after the other, and finds no machines where they have been taken away.
+  // A drill starts them one after another, and can't select machines that are already gone.
   faults.sort((a, b) => a.atMs - b.atMs || Number(endsMachines.has(a.piece.kind)) - Number(endsMachines.has(b.piece.kind)));
   return { name: identifierOf(root.text('tags', 'Name') ?? title, name), title, why: 'To see that it recovers.', tags: [], faults, probes: [], remarks: [...remarks] };
 }
@@ -101,25 +101,25 @@ function pieceOf(root: Part, part: Part, remarks: Set<string>): Carried {
   const names = part.items('targets').flatMap((one) => one.part.text() ?? []);
   const target = root.at('targets', names[0] ?? '');
   if (names.length !== 1 || target.value === undefined) return 'it has no target, or several: write a fault for each';
-  part.leave('the environment file says with which rights drills run', 'parameters', 'kubernetesServiceAccount');
+  part.leave('the environment file sets the credentials that drills run with', 'parameters', 'kubernetesServiceAccount');
   const { documentArn: _itself, ...given } = { ...(part.at('parameters').value as object | undefined) } as Record<string, unknown>;
-  if (isFilledIn(given) || isFilledIn(target.value)) return 'CloudFormation fills in a part of it: write the value there';
+  if (isFilledIn(given) || isFilledIn(target.value)) return 'CloudFormation fills in part of it: write the literal value instead';
   const select = targetOf(target);
   if (typeof select !== 'string' && String(select.pick).endsWith('%')) remarks.add(atLeastOne);
   return typeof select === 'string' ? select : carry({ given: part.at('parameters'), select, remark: (text) => void remarks.add(text) });
 }
 
-/** By a function of CloudFormation, or a variable of its stack. */
+/** By a CloudFormation function or a stack variable. */
 function isFilledIn(value: unknown): boolean {
   return /"(?:Ref|GetAtt|ImportValue|Fn::\w+)":|\$\{/.test(JSON.stringify(value));
 }
 
-/** What is stopped is started again after a time of its own. */
+/** Stopped instances have their own duration, after which they are started again. */
 function lengthOf(action: Part | undefined): number | undefined {
   return lengthMs(action?.text('parameters', 'duration') ?? action?.text('parameters', 'startInstancesAfterDuration'));
 }
 
-/** When each begins, in milliseconds; of actions that wait for one another, at once. */
+/** When each begins, in milliseconds; actions that wait for each other begin at once. */
 function beginnings(all: ReadonlyMap<string, Part>): (called: string) => number {
   const begins = (called: string, above: readonly string[]): number => {
     const before = all.get(called)?.items('startAfter').flatMap(({ part }) => part.text() ?? []) ?? [];

@@ -2,23 +2,23 @@ import { identifierOf, labelsIn, otherClouds, repeated, throttled, throttleRemar
 import { podsOf } from './litmus-targets.ts';
 import type { Part } from './source.ts';
 
-/** What an experiment of an engine is told. */
+/** The settings of one experiment in an engine. */
 interface Told {
-  /** A variable of its environment; undefined where it is empty. */
+  /** An environment variable; undefined if it is empty. */
   value(name: string): string | undefined;
   readonly remarks: Set<string>;
 }
 
 interface Fault {
-  /** How long it lasts, and how often it happens meanwhile, where the engine doesn't say so: as its chart has it. */
+  /** Its chart's defaults for the duration and the interval between repeats. */
   readonly seconds: number;
   readonly everySeconds?: number;
-  /** @param select the pods; left out where it is about something else */
+  /** @param select the pods; unused when it targets something else */
   make(told: Told, select: NonNullable<Piece['select']>): Carried;
   readonly onPods?: true;
 }
 
-/** What is done to each packet that leaves a pod, as Chaos Mesh says it. */
+/** What is done to each packet that leaves a pod, in Chaos Mesh's terms. */
 const packets: Readonly<Record<string, (value: Told['value']) => object>> = {
   'pod-network-latency': (value) => ({ action: 'delay', delay: { latency: `${value('NETWORK_LATENCY') ?? '2000'}ms`, jitter: `${value('JITTER') ?? '0'}ms` } }),
   'pod-network-loss': (value) => ({ action: 'loss', loss: { loss: value('NETWORK_PACKET_LOSS_PERCENTAGE') ?? '100' } }),
@@ -31,11 +31,11 @@ function onPackets(name: string): Fault {
     seconds: 60,
     onPods: true,
     make({ value, remarks }, select) {
-      if (value('SOURCE_PORTS') !== undefined || value('DESTINATION_PORTS') !== undefined) return 'it is about some ports, and Chaos Mesh, which does this for a drill, would hit all';
+      if (value('SOURCE_PORTS') !== undefined || value('DESTINATION_PORTS') !== undefined) return 'it affects only some ports, and Chaos Mesh, which does this for a drill, would hit all';
       const externalTargets = [value('DESTINATION_IPS'), value('DESTINATION_HOSTS')].flatMap((text) => text?.split(',').map((one) => one.trim()) ?? []);
-      if (externalTargets.some((one) => one.includes('|'))) return 'it is about some ports of its destinations: write them as Chaos Mesh does, under externalTargets';
+      if (externalTargets.some((one) => one.includes('|'))) return 'it affects only some ports of its destinations: write them as Chaos Mesh does, under externalTargets';
       const device = value('NETWORK_INTERFACE') ?? 'eth0';
-      remarks.add(`${name} is done by Chaos Mesh here, which has to be in the cluster`);
+      remarks.add(`${name} is injected by Chaos Mesh, which must be installed in the cluster`);
       return { kind: 'chaos-mesh', chaos: 'NetworkChaos', spec: { ...packets[name]!(value), direction: 'to', ...(externalTargets.length > 0 && { externalTargets }), ...(device !== 'eth0' && { device }) }, select };
     },
   };
@@ -66,9 +66,9 @@ const faults: Readonly<Record<string, Fault>> = {
     seconds: 60,
     onPods: true,
     make({ value }, select) {
-      if (['DESTINATION_IPS', 'DESTINATION_HOSTS', 'PORTS', 'POD_SELECTOR', 'NAMESPACE_SELECTOR'].some((name) => value(name) !== undefined)) return 'network-deny cuts pods off from everybody, and this only from some: it would break more';
+      if (['DESTINATION_IPS', 'DESTINATION_HOSTS', 'PORTS', 'POD_SELECTOR', 'NAMESPACE_SELECTOR'].some((name) => value(name) !== undefined)) return 'network-deny cuts pods off from everything, but this only from some peers: it would break more';
       const direction = value('POLICY_TYPES') ?? 'all';
-      // It is a policy for all that have the labels, whatever workload they belong to.
+      // The policy applies to all pods with the labels, whatever their workload.
       const { owner, ...rest } = select;
       return { kind: 'network-deny', direction: direction === 'all' ? 'both' : direction, select: { ...rest, ...(rest['labels'] === undefined && { owner }), pick: 'all' } };
     },
@@ -77,7 +77,7 @@ const faults: Readonly<Record<string, Fault>> = {
     seconds: 60,
     onPods: true,
     make({ value }, select) {
-      if (!String(select['owner']).startsWith('deployment/')) return 'deployment-scale is about Deployments alone';
+      if (!String(select['owner']).startsWith('deployment/')) return 'deployment-scale only works on Deployments';
       return { kind: 'deployment-scale', to: Number(value('REPLICA_COUNT') ?? 5), select: { ...select, pick: share(value('APP_AFFECTED_PERC') ?? '100') } };
     },
   },
@@ -107,20 +107,20 @@ const faults: Readonly<Record<string, Fault>> = {
     },
   },
 };
-/** Experiments under the names that they had, or have for one application. */
+/** Former names of experiments, and variants for one application. */
 const otherNames: Readonly<Record<string, string>> = { 'ec2-terminate-by-id': 'ec2-stop-by-id', 'ec2-terminate-by-tag': 'ec2-stop-by-tag', 'pod-cpu-hog-exec': 'pod-cpu-hog' };
 
-/** Why there is none of the others, by how their names begin. */
+/** Why the other experiments have no equivalent, by the prefix of their names. */
 const refused: readonly (readonly [start: RegExp, why: string])[] = [
-  [/^(pod-|disk-fill)/, 'a drill does this to pods through Chaos Mesh alone: see firedrill explain chaos-mesh'],
-  [/^node-(cpu|memory)|^(kubelet|docker)-service/, 'firedrill does this to machines that the environment file says how to reach, and not by the names of nodes: see cpu-pressure, memory-pressure and service-stop'],
-  [/^node-(restart|poweroff)/, 'firedrill does this to the instance, and not by the name of its node: see instance-reboot and instance-stop'],
-  [/^ebs-loss/, 'volume-detach takes all data volumes of a machine, and is told which machine'],
-  [/^aws-ssm/, 'a drill from a file runs no commands of its own'],
+  [/^(pod-|disk-fill)/, 'a drill can only do this to pods through Chaos Mesh: see firedrill explain chaos-mesh'],
+  [/^node-(cpu|memory)|^(kubelet|docker)-service/, 'firedrill does this to machines that it reaches through the environment file, not to nodes by name: see cpu-pressure, memory-pressure and service-stop'],
+  [/^node-(restart|poweroff)/, 'firedrill does this to the instance, not to a node by name: see instance-reboot and instance-stop'],
+  [/^ebs-loss/, 'volume-detach selects a machine, and detaches all of its data volumes'],
+  [/^aws-ssm/, "drill files can't run commands"],
   [/^(gcp|azure|vmware)-/, otherClouds],
 ];
 
-/** What only Litmus itself needs, or each experiment says again: nothing else is lost with it. */
+/** What only Litmus itself needs, or each experiment repeats: dropping it loses nothing. */
 const ofLitmus = ['CONTAINER_RUNTIME', 'SOCKET_PATH', 'LIB', 'LIB_IMAGE', 'STRESS_IMAGE', 'TC_IMAGE', 'DEFAULT_HEALTH_CHECK', 'DEFAULT_APP_HEALTH_CHECK', 'STATUS_CHECK_DELAY', 'STATUS_CHECK_TIMEOUT', 'MANAGED_NODEGROUP', 'INSTANCE_ID'];
 const ofEngine = ['apiVersion', 'kind', 'metadata.namespace', 'spec.engineState', 'spec.chaosServiceAccount', 'spec.annotationCheck', 'spec.jobCleanUpPolicy', 'spec.monitoring', 'spec.components', 'spec.auxiliaryAppInfo', 'spec.defaultHealthCheck', 'spec.terminationGracePeriodSeconds', 'spec.appinfo', 'spec.selectors'];
 
@@ -137,7 +137,7 @@ export function fromLitmus(root: Part): Experiment {
     const { value, leaveOthers } = variablesOf(part);
     const fault = faults[otherNames[called] ?? called];
     const isRandom = value('RANDOMNESS') === 'true';
-    if (isRandom) remarks.add(`${called} happens at random intervals there, and here at the longest of them`);
+    if (isRandom) remarks.add(`${called} happens at random intervals in the original; the drill uses the longest`);
     // `5-10` is such an interval.
     const secondsOf = (variable: string, otherwise = 0): number => Number((isRandom ? value(variable)?.split('-').at(-1) : value(variable)) ?? otherwise) * 1_000;
     const [rampMs, lastsMs, everyMs] = [secondsOf('RAMP_TIME'), secondsOf('TOTAL_CHAOS_DURATION', fault?.seconds ?? 60), secondsOf('CHAOS_INTERVAL', fault?.everySeconds)];
@@ -148,7 +148,7 @@ export function fromLitmus(root: Part): Experiment {
       const times = everyMs > 0 && fault?.everySeconds !== undefined ? Math.ceil(lastsMs / everyMs) : 1;
       const step = { name: called, piece, atMs: atMs + rampMs, lastsMs: times > 1 ? everyMs : lastsMs };
       const isStop = piece.kind === 'instance-stop';
-      if (isStop && times > 1) remarks.add(`${called} stops and starts them ${times} times there, and once here`);
+      if (isStop && times > 1) remarks.add(`${called} stops and starts them ${times} times in the original, and once in the drill`);
       found.push(...repeated(step, { everyMs, times: isStop ? 1 : times }, remarks));
     }
     leaveOthers();
@@ -166,10 +166,10 @@ function pieceOf(called: string, fault: Fault | undefined, root: Part, told: Tol
   const piece = fault.make(told, select);
   if (typeof piece === 'string' || value('SEQUENCE')?.toLowerCase() !== 'serial') return piece;
   const { pick, names = [] } = piece.select as { readonly pick?: unknown; readonly names?: readonly string[] };
-  return pick === 1 || names.length === 1 ? piece : 'it hits one after another, and a drill all at once: write a fault for each';
+  return pick === 1 || names.length === 1 ? piece : 'it hits its targets one after another, but a drill hits them all at once: write a fault for each';
 }
 
-/** The environment of an experiment; what nobody has asked for is told by its name. */
+/** An experiment's environment variables; those that were never read are reported by name. */
 function variablesOf(part: Part): { value: Told['value']; leaveOthers(): void } {
   const variables = new Map(part.items('spec', 'components', 'env').map((one) => [String(one.part.at('name').value), one.part]));
   const asked = new Set<string>();
@@ -184,7 +184,7 @@ function variablesOf(part: Part): { value: Told['value']; leaveOthers(): void } 
     for (const [name, variable] of variables) {
       if (asked.has(name)) continue;
       if (variable.text('value') === undefined) variable.take();
-      else variable.leave(name === 'REGION' ? 'the environment file says which region this is' : `a drill has nothing like ${name}`);
+      else variable.leave(name === 'REGION' ? 'the environment file sets the region' : `a drill has nothing like ${name}`);
     }
   };
   return { value, leaveOthers };
@@ -195,7 +195,7 @@ function containerOf(value: Told['value']): { readonly container?: string } {
   return container === undefined ? {} : { container };
 }
 
-/** Without a share it is one. */
+/** Without a share, one target. */
 function share(percent: string | undefined): number | string {
   const number = Number(percent ?? 0);
   return number > 0 ? (number >= 100 ? 'all' : `${number}%`) : 1;
@@ -209,10 +209,10 @@ function probeOf(part: Part): Experiment['probes'][number][] {
   const query = prometheus.text('query');
   const name = part.text('name') ?? 'probe';
   part.take('type');
-  // What has to hold all the time there, has to here; else it has to hold again in the end.
+  // What must hold throughout in the original must in the drill too; otherwise it only has to hold again at the end.
   const throughout = ['Continuous', 'OnChaos'].includes(part.text('mode') ?? '');
   const objective = throughout ? { objective: { always: true } } : {};
-  part.leave('a probe asks as often as its kind does: set every and timeout', 'runProperties');
+  part.leave("a probe runs at its kind's default interval: set every and timeout", 'runProperties');
   if (url !== undefined && URL.canParse(url) && (get.text('criteria') ?? '==') === '==') {
     const status = get.number('responseCode');
     return [{ name, piece: { kind: 'http', url, ...(status === undefined ? {} : { expect: { status } }) }, ...objective }];
@@ -222,6 +222,6 @@ function probeOf(part: Part): Experiment['probes'][number][] {
     prometheus.leave('the environment file says where Prometheus is', 'endpoint');
     return [{ name, piece: { kind: 'prometheus', query, is }, ...objective }];
   }
-  part.leave('there is no probe that asks this (firedrill list probes)');
+  part.leave('no probe checks this (firedrill list probes)');
   return [];
 }

@@ -3,10 +3,10 @@ import { ExpectedError } from '../../runner/core/index.ts';
 import { isMapping } from '../../scenarios/parameters.ts';
 import { slipAt } from '../../scenarios/yaml-slips.ts';
 
-/** Something of a file that no drill has, and why. */
+/** A part of a file that was not carried over, and why. */
 export interface Left {
   readonly line: number;
-  /** Where it stands: `spec.scheduler.cron` */
+  /** Its path: `spec.scheduler.cron` */
   readonly path: string;
   readonly why: string;
 }
@@ -14,21 +14,21 @@ export interface Left {
 type Path = readonly (string | number)[];
 
 /**
- * A part of somebody else's file. What is asked for counts as carried over; what nobody has asked for is told at the end, so that
- * nothing is dropped in silence.
+ * A part of a foreign file. Whatever is read counts as carried over; whatever is never read is reported at the end, so that
+ * nothing is dropped silently.
  */
 export interface Part {
   /** Undefined where there is none. */
   readonly value: unknown;
-  /** The part behind these keys; one that isn't there is an empty one. */
+  /** The part under these keys; a missing one is empty. */
   at(...keys: Path): Part;
-  /** A text, or a number as one; undefined where there is neither, or it is empty. */
+  /** A string, or a number as a string; undefined if it is neither, or empty. */
   text(...keys: Path): string | undefined;
   /** A number, also one in quotes. */
   number(...keys: Path): number | undefined;
   /** The items of a list, or the values of a mapping, with their keys. */
   items(...keys: Path): readonly { readonly key: string; readonly part: Part }[];
-  /** All of it is carried over, or means the same in a drill without a word. */
+  /** Marks all of it as carried over, or as implied in a drill. */
   take(...keys: Path): void;
   /** It is not carried over. */
   leave(why: string, ...keys: Path): void;
@@ -43,7 +43,7 @@ export interface SourceDocument {
 const mostDocuments = 200;
 
 /**
- * @param fill puts the values of variables in their places
+ * @param fill substitutes the values of variables
  * @throws ExpectedError when it is neither YAML nor JSON
  */
 export function readDocuments(text: string, file: string, fill: (document: Readonly<Record<string, unknown>>) => Readonly<Record<string, unknown>>): SourceDocument[] {
@@ -61,9 +61,9 @@ export function readDocuments(text: string, file: string, fill: (document: Reado
   });
 }
 
-/** A few aliases can stand for more than fits into memory. */
+/** A few aliases can expand to more than fits in memory. */
 function toPlain(document: Document, file: string): unknown {
-  // In CloudFormation, what `!Ref zone` stands for is no text of this file: it becomes the long form of the same.
+  // In CloudFormation, `!Ref zone` refers to a value outside this file: rewrite it to its long form.
   visit(document, {
     Scalar(_key, node) {
       if (node.tag === '!Ref' || node.tag === '!GetAtt' || node.tag === '!ImportValue') node.value = { [node.tag.slice(1)]: node.value };
@@ -77,7 +77,7 @@ function toPlain(document: Document, file: string): unknown {
   }
 }
 
-/** Of the key, where it has one: its value may begin a line later. */
+/** The key's offset, if it has one: its value may begin a line later. */
 function offsetOf(document: Document, path: Path): number {
   const parent = path.length > 1 ? document.getIn(path.slice(0, -1), true) : document.contents;
   const pair = isMap(parent) ? parent.items.find(({ key }) => isScalar(key) && key.value === path.at(-1)) : undefined;
@@ -88,7 +88,7 @@ function offsetOf(document: Document, path: Path): number {
 function sourceOf(root: Readonly<Record<string, unknown>>, lineOf: (path: Path) => number): SourceDocument {
   const taken = new Set<string>();
   const refused = new Map<string, string>();
-  /** All above what was taken or refused: the rest of them is told by itself. */
+  /** The ancestors of what was taken or refused: their other children are reported one by one. */
   const opened = new Set<string>();
   const idOf = (path: Path): string => JSON.stringify(path);
   const touch = (path: Path): string => {
@@ -150,7 +150,7 @@ function sourceOf(root: Readonly<Record<string, unknown>>, lineOf: (path: Path) 
   return { root: partAt([], root), left: () => unread([], root).sort((a, b) => a.line - b.line) };
 }
 
-/** CloudFormation begins with a capital what the API begins with a small letter. */
+/** CloudFormation capitalises keys that begin in lowercase in the API. */
 function ownKey(value: unknown, key: string | number): string | number {
   if (!isMapping(value) || typeof key === 'number' || Object.hasOwn(value, key)) return key;
   const capital = `${key.slice(0, 1).toUpperCase()}${key.slice(1)}`;

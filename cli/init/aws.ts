@@ -5,7 +5,7 @@ import { loginOf } from './etcd.ts';
 import { mark, type Part } from './part.ts';
 
 export interface AwsOptions {
-  /** A profile of the `aws` command; true: the one that it would take. */
+  /** A profile of the `aws` command; true: its default profile. */
   readonly aws?: string | true;
   readonly region?: string;
   readonly ssh?: string | true;
@@ -15,9 +15,9 @@ export interface AwsOptions {
 export async function awsPart(named: string | true, options: AwsOptions): Promise<Part> {
   const profile = named === true ? process.env['AWS_PROFILE'] || 'default' : named;
   const region = options.region ?? (await configuredRegion(profile, process.env));
-  if (region === undefined) throw new ExpectedError(`profile ${profile} of the aws command has no region; say which is meant, with --region, such as eu-west-1`);
+  if (region === undefined) throw new ExpectedError(`the AWS profile ${profile} has no region; specify one with --region, such as eu-west-1`);
   const own = profile === 'default' ? {} : { profile };
-  // Which account it is, only AWS can tell.
+  // Only AWS knows which account it is.
   const asked = { aws: { region, accountId: '0'.repeat(12), ...own } };
   const { accountId, inventory } = await lookAt(asked, `AWS in ${region}`, async (world) => ({ accountId: await (await world.sts()).accountId(), inventory: await takeInventory(world, { kubernetes: false }) }));
   const running = inventory.instances.filter(({ state }) => state === 'running');
@@ -42,12 +42,12 @@ function withoutGroup(instances: readonly Instance[], groups: readonly Group[]):
   return alone.length === 0 ? [] : [`${count(alone.length, 'instance')} in no group, which nothing would replace`];
 }
 
-/** As drills call it: `etcd` of `etcd3`, `worker` of `worker.k8s`. */
+/** As drills call it: `etcd` for `etcd3`, `worker` for `worker.k8s`. */
 function calledOf(role: string): string {
   return /^[^.]*?[^.\d](?=\d*(?:\.|$))/.exec(role)?.[0] ?? role;
 }
 
-/** By the tag `role`: those of `peer-3.etcd3` and its like are one role. */
+/** By the tag `role`: `peer-3.etcd3` and its siblings are one role. */
 function rolesAmong(instances: readonly Instance[]): Record<string, Record<string, string>> {
   const values = instances.flatMap(({ tags }) => Object.entries(tags).flatMap(([key, value]) => (key.toLowerCase() === 'role' ? [{ key, value }] : [])));
   const named = values.map(({ key, value }) => {

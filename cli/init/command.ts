@@ -22,19 +22,19 @@ export interface InitOptions extends EtcdOptions, AwsOptions, KubernetesOptions 
 /**
  * `firedrill init`: looks at a platform, and writes the environment file that names it. Touches nothing else.
  *
- * @throws ExpectedError when a part can't be reached, or the file is there already
+ * @throws ExpectedError when a part can't be reached, or the file already exists
  */
 export async function initCommand(named: string | undefined, given: InitOptions): Promise<number> {
   const { file: path = usualEnvironmentFile, ...options } = fileAmong(named, given);
   if (existsSync(path)) {
     const fits = shellWords(['firedrill', 'list', 'drills', '--fits', ...envWords(path)]);
-    throw new ExpectedError(`${path} is there already, and can be used as it is: ${fits} shows what can be run there. To look at the platform anew, remove it, or give another name: firedrill init <file> …`);
+    throw new ExpectedError(`${path} already exists and can be used as it is: ${fits} shows what can be run there. To inspect the platform again, remove it, or give another name: firedrill init <file> …`);
   }
   const looks = [
     ...(options.kubeconfig === undefined ? [] : [kubernetesPart(options.kubeconfig, options)]),
     ...(options.aws === undefined ? [] : [awsPart(options.aws, options)]),
   ];
-  if (looks.length === 0 && options.etcd === undefined) throw new ExpectedError('say what to look at: --etcd <address>, --kubeconfig <file> or --aws <profile>, or several of them');
+  if (looks.length === 0 && options.etcd === undefined) throw new ExpectedError('specify what to inspect: --etcd <address>, --kubeconfig <file> or --aws <profile>, or several of them');
   const others = await Promise.all(looks);
   const etcd = options.etcd === undefined ? [] : [await etcdPart(options.etcd, options, Object.assign({}, ...others.map(({ says }) => says)) as Part['says'])];
   const parts = [...etcd, ...others];
@@ -42,15 +42,15 @@ export async function initCommand(named: string | undefined, given: InitOptions)
   mkdirSync(dirname(path), privateFolder);
   writeFileSync(path, environmentText(environment), { ...privateFile, flag: 'wx' });
   const found = parts.flatMap(({ saw }) => saw);
-  process.stdout.write(visibleLines(`${found.map((line) => `found    ${line}\n`).join('')}wrote    ${path}: read it, it says what drills may do\n`));
+  process.stdout.write(visibleLines(`${found.map((line) => `found    ${line}\n`).join('')}wrote    ${path}: review it, as it defines what drills may do\n`));
   const written = await readEnvironment(path, { variables: process.env, mask });
-  // Its user has named the kubeconfig, whose plugin has just been run.
+  // The user named the kubeconfig, and its plugin has just been run.
   agree(path, await programsOf(written));
   process.stdout.write(visibleLines(nextText(await fittingDrills(written), path)));
   return exitCodes.held;
 }
 
-/** An option that may go without a value takes the file that follows it for one: `--aws staging.yaml`. */
+/** An option with an optional value swallows the file name that follows it: `--aws staging.yaml`. */
 function fileAmong(file: string | undefined, options: InitOptions): InitOptions & { readonly file?: string } {
   if (file !== undefined) return { ...options, file };
   const eater = (['aws', 'ssh', 'kubeconfig'] as const).find((key) => {
@@ -62,15 +62,15 @@ function fileAmong(file: string | undefined, options: InitOptions): InitOptions 
 
 const envWords = (path: string): string[] => (path === usualEnvironmentFile ? [] : ['--env', path]);
 
-/** What to type next: what lets drills hit something, and the least harmful drill that the platform can run. Ends in a newline. */
+/** What to type next: how to opt targets in, and the least harmful drill that the platform can run. Ends in a newline. */
 export function nextText(drills: readonly FittingDrill[], path: string): string {
   const env = envWords(path);
   const first = drills.find((one) => one.fits ?? one.allow);
   if (!first) {
-    // What a drill lacks that has something to break there, as a Service, is more easily given than a whole part of a platform.
+    // Prefer a drill that has a target there: what it lacks, such as a Service, is easier to add than a whole part of a platform.
     const nearest = drills.find((one) => !one.fits && one.set !== undefined);
     const lacking = nearest && !nearest.fits ? `lacking  ${nearest.reason}\n` : '';
-    return `${lacking}next     ${shellWords(['firedrill', 'list', 'drills', '--fits', ...env])}: no drill can be run there yet, and this tells why\n`;
+    return `${lacking}next     ${shellWords(['firedrill', 'list', 'drills', '--fits', ...env])}: no drill can be run there yet, and this shows why\n`;
   }
   const drill = [first.name, ...(first.set ?? []).flatMap((set) => ['--set', set]), ...env];
   const allowing = first.fits ? [] : first.allow!.map((command) => `allow    ${command}\n`);

@@ -6,7 +6,7 @@ import { mask } from '../secrets.ts';
 import { version } from '../version.js';
 import type { Part } from './part.ts';
 
-/** What others advise who have such a file. */
+/** Advice that only makes sense once an environment file exists. */
 const aboutTheFile = /(; )?(check|set|give) [\w.]+( (and|or) [\w.]+)* in the environment file(, or | one that has it)?/;
 
 /**

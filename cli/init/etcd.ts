@@ -11,18 +11,18 @@ export interface EtcdOptions {
   readonly cacert?: string;
   readonly cert?: string;
   readonly key?: string;
-  /** How `ssh` logs in: `drills@`; true: as it does by itself. */
+  /** How `ssh` logs in: `drills@`; true: its default user. */
   readonly ssh?: string | true;
 }
 
-/** What else was looked at, and tells of machines. */
+/** The other inspected parts that know about machines. */
 type Others = Pick<Part['says'], 'aws' | 'kubernetes'>;
 
 type Machines = NonNullable<WrittenEnvironment['machines']>;
 type Reach = NonNullable<WrittenEnvironment['reach']>;
 
 /**
- * One etcd cluster, from any of its members, and those of its machines that nothing else tells of.
+ * One etcd cluster, from any of its members, and those of its machines that no other part knows about.
  *
  * @param others the rest of the platform
  */
@@ -46,7 +46,7 @@ export async function etcdPart(endpoints: readonly string[], options: EtcdOption
   // With `local`, what is meant for an instance of AWS would be run on this machine.
   const isOutOfReach = beside !== undefined && !beside.ssh && (aws !== undefined || elsewhere(hosts).length > 0);
   if (beside && (hosts.length === 0 || isOutOfReach)) {
-    const lost = hosts.length === 0 ? [] : [`members on ${hosts.join(', ')}, which ${aws ? 'AWS' : 'Kubernetes'} doesn't list: no drill can break them; say how to log in there, with --ssh <user>@`];
+    const lost = hosts.length === 0 ? [] : [`members on ${hosts.join(', ')}, which ${aws ? 'AWS' : 'Kubernetes'} doesn't list: no drill can break them; specify how to log in there with --ssh <user>@`];
     return { name: 'my-etcd', saw: [saw, ...lost], says: { ...says, reach: beside } };
   }
 
@@ -70,7 +70,7 @@ function loginsTo(machines: Machines, reach: Reach): Promise<string[]> {
       const where = `machine ${name}${name === address ? '' : ` at ${address}`}`;
       try {
         const { output } = await client.run({ id: name, name, address }, 'id -u');
-        return `${where}, ${reach.local ? 'which is this one' : 'reached by ssh'}${output === '0' ? '' : ', without the rights of root'}`;
+        return `${where}, ${reach.local ? 'which is this one' : 'reached by ssh'}${output === '0' ? '' : ', without root privileges'}`;
       } catch (error) {
         return `machine ${name}, but ${messageOf(error)} (no need to run init again afterwards)`;
       }
@@ -81,7 +81,7 @@ function loginsTo(machines: Machines, reach: Reach): Promise<string[]> {
 function wayTo(machines: Machines, { ssh }: EtcdOptions): Reach {
   if (ssh !== undefined) return { ssh: loginOf(ssh) };
   const others = elsewhere(machines.map(({ address = '' }) => address));
-  if (others.length > 0) throw new ExpectedError(`members are on ${others.join(', ')}: say how to log in there, so that something can be broken: --ssh <user>@, or --ssh alone for your own user`);
+  if (others.length > 0) throw new ExpectedError(`members are on ${others.join(', ')}: specify how to log in there, so that drills can break them: --ssh <user>@, or --ssh alone for your own user`);
   return { local: {} };
 }
 
@@ -91,20 +91,20 @@ function elsewhere(addresses: readonly string[]): string[] {
   return addresses.filter((address) => !isLoopback(address) && !own.has(address));
 }
 
-/** How its machines are reached where AWS or Kubernetes tell of them; undefined where nobody does. */
+/** How its machines are reached when AWS or Kubernetes list them; undefined when neither does. */
 function wayBeside({ aws, kubernetes }: Others, { ssh }: EtcdOptions): Reach | undefined {
   if (aws === undefined && kubernetes === undefined) return undefined;
   if (ssh !== undefined) return { ssh: loginOf(ssh) };
   return aws === undefined ? { kubernetes: {} } : { ssm: {} };
 }
 
-/** Where a member is: as it tells itself, unless that leads nowhere from here, as etcd's default does from other machines. */
+/** A member's address: the one it advertises, unless that is unreachable from here, as etcd's default is from other machines. */
 function placeOf({ clientUrls: [told = ''], endpoint, name }: EtcdMember, given: readonly string[]): { readonly url: string; readonly host: string } {
   const hostIn = (url: string): string => URL.parse(url)?.hostname.replace(/^\[|\]$/g, '') ?? '';
   const leadsNowhere = isLoopback(hostIn(told)) && !given.some((one) => isLoopback(hostIn(one)));
   const url = leadsNowhere ? given.find((one) => hostIn(one) === endpoint) : told;
   const host = hostIn(url ?? '');
-  if (!url || host === '') throw new ExpectedError(`member ${name || '(unnamed)'} of etcd tells ${told === '' ? 'no address yet; try again once it is up' : `its clients ${told}, which leads nowhere from here; give each member's address: --etcd <address> --etcd <address> …`}`);
+  if (!url || host === '') throw new ExpectedError(`etcd member ${name || '(unnamed)'} advertises ${told === '' ? 'no address yet; try again once it is up' : `${told} to its clients, which is unreachable from here; give each member's address: --etcd <address> --etcd <address> …`}`);
   return { url, host };
 }
 
@@ -121,6 +121,6 @@ function tlsOf({ cacert, cert, key }: EtcdOptions): { ca?: string; cert?: string
 export function loginOf(ssh: string | true): { readonly user?: string } {
   if (ssh === true) return {};
   const [, user] = /^([^@\s]+)@?$/.exec(ssh) ?? [];
-  if (user === undefined) throw new ExpectedError(`--ssh is "${ssh}"; give who logs in, such as drills@`);
+  if (user === undefined) throw new ExpectedError(`--ssh is "${ssh}"; give the user to log in as, such as drills@`);
   return { user };
 }

@@ -6,7 +6,7 @@ import { lookAt } from './discovery.ts';
 import { mark, type Part } from './part.ts';
 
 export interface KubernetesOptions {
-  /** True: that of kubectl. */
+  /** True: kubectl's default. */
   readonly kubeconfig?: string | true;
   readonly context?: string;
 }
@@ -24,7 +24,7 @@ export async function kubernetesPart(file: string | true, options: KubernetesOpt
   const zones = new Set(cluster.nodes.flatMap(({ zone }) => (zone === '' ? [] : [zone])));
   return {
     name: context,
-    saw: [`Kubernetes cluster ${cluster.uid}: ${cluster.nodes.length} nodes in ${zones.size} zones, ${cluster.pods.length} pods, workloads in ${namespaces.join(', ') || 'no namespace of yours'}`],
+    saw: [`Kubernetes cluster ${cluster.uid}: ${cluster.nodes.length} nodes in ${zones.size} zones, ${cluster.pods.length} pods, workloads in ${namespaces.join(', ') || 'none of your namespaces'}`],
     says: {
       kubernetes: { kubeconfig, context, clusterUid: cluster.uid, namespaces },
       optIn: { labels: mark },
@@ -33,11 +33,11 @@ export async function kubernetesPart(file: string | true, options: KubernetesOpt
   };
 }
 
-/** The only one, or that which the user names: the current one may change at any time. */
+/** The only one, or the one that the user names: the current one may change at any time. */
 async function contextOf(kubeconfig: string, named: string | undefined): Promise<string> {
   const names = [...(await readKubeconfig(kubeconfig, '')).contexts.keys()];
-  if (names.length === 0) throw new ExpectedError(`the kubeconfig ${kubeconfig} has no context, so it leads to no cluster`);
+  if (names.length === 0) throw new ExpectedError(`the kubeconfig ${kubeconfig} has no context, so it names no cluster`);
   const chosen = named ?? (names.length === 1 ? names[0] : undefined);
   if (chosen !== undefined && names.includes(chosen)) return chosen;
-  throw new ExpectedError(`the kubeconfig ${kubeconfig} has ${named === undefined ? 'several contexts' : `no context ${named}`}; say which is meant, with --context: ${names.join(', ')}`);
+  throw new ExpectedError(`the kubeconfig ${kubeconfig} has ${named === undefined ? 'several contexts' : `no context ${named}`}; choose one with --context: ${names.join(', ')}`);
 }

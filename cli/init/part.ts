@@ -4,14 +4,14 @@ import type { environmentSchema } from '../../runner/environment/index.ts';
 /** An environment file as it is written, before it is read. */
 export type WrittenEnvironment = z.input<typeof environmentSchema>;
 
-/** As tag or label: what somebody lets drills hit. */
+/** The tag or label that lets drills hit something. */
 export const mark = { drills: 'allowed' };
 
 /** What was found of one part of a platform. */
 export interface Part {
   /** A name for the environment. */
   readonly name: string;
-  /** A line each, of what there is. */
+  /** What was found, a line each. */
   readonly saw: readonly string[];
   /** What the environment file says of it. */
   readonly says: Omit<WrittenEnvironment, 'name'>;

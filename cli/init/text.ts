@@ -2,16 +2,16 @@ import { Document, isMap, type Scalar } from 'yaml';
 import { laidOut } from '../../scenarios/layout.ts';
 import type { WrittenEnvironment } from './part.ts';
 
-/** All that is written, in this order, and why it is there where that can't be seen. */
+/** The keys that are written, in order, each with a comment unless it is obvious. */
 const reasons: { readonly [K in keyof WrittenEnvironment]?: string | null } = {
   name: 'You type this before anything is broken.',
   aws: 'Drills are refused in any other account.',
   etcd: 'All members. Drills are refused on any other cluster.',
   kubernetes: 'Drills are refused on any other cluster, and hit pods only in these namespaces.',
-  machines: 'Give each its zone, such as zone: rack-1, for drills of a whole zone.',
-  reach: 'How faults get onto machines, which restore themselves.',
+  machines: 'Give each its zone, such as zone: rack-1, for drills that hit a whole zone.',
+  reach: 'How faults reach the machines, which then restore themselves.',
   roles: 'What drills mean by a role: the tags of its machines.',
-  optIn: 'Drills hit only what has these, and no more than this at once.',
+  optIn: 'Drills hit only what carries these, and no more at once than the limits allow.',
   limits: null,
   maxFaultMinutes: null,
 };

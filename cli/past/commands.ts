@@ -3,19 +3,19 @@ import { Command, Option } from 'commander';
 /**
  * `firedrill history`.
  *
- * @param ends is told the exit code
+ * @param ends receives the exit code
  */
 export function historyCommand(ends: (exitCode: number) => void): Command {
   return new Command('history')
-    .description('list the runs of a folder, newest first, with their scores; damaged and foreign folders are named')
+    .description('list the runs in a folder, newest first, with their scores; damaged and foreign folders are reported')
     .exitOverride()
     .option('--drill <name>', 'only runs of this drill')
     .addOption(new Option('--verdict <verdict>', 'only those with this verdict').choices(['held', 'broken', 'inconclusive']))
-    .option('--since <time>', 'only those that began then or later: 2026-11-23, 2026-11-23T10:00Z, or how long ago, 7d')
-    .option('--until <time>', 'only those that began before')
+    .option('--since <time>', 'only those that started at or after this time: 2026-11-23, 2026-11-23T10:00Z, or how long ago, 7d')
+    .option('--until <time>', 'only those that started before this time')
     .option('--out <folder>', 'where runs are kept', 'runs')
     .addOption(new Option('--json', 'print them as JSON').conflicts('html'))
-    .option('--html', 'write them as a page, index.html in the folder of runs, which works from disk')
+    .option('--html', 'write them as index.html in the runs folder, a page that opens from disk')
     .action(async (options) => {
       const history = await import('./history.ts');
       ends(await history.historyCommand(options));
@@ -25,16 +25,16 @@ export function historyCommand(ends: (exitCode: number) => void): Command {
 /**
  * `firedrill compare`.
  *
- * @param ends is told the exit code
+ * @param ends receives the exit code
  */
 export function compareCommand(ends: (exitCode: number) => void): Command {
   return new Command('compare')
     .description('compare runs side by side, drill by drill: each SLO and each step of recovery, what changed, and whether it is more than noise')
-    .argument('<runs...>', 'names or folders; repeats joined by commas, or the name of a gate, are one side')
+    .argument('<runs...>', 'names or folders; repeats joined by commas, or the name of a gate, count as one side')
     .exitOverride()
-    .option('--baseline <file>', 'what the runs are compared with, in place of the first: a file, a folder, or main for the file as it is on that branch')
+    .option('--baseline <file>', 'what the runs are compared with, instead of the first run: a file, a folder, or main for the file as it is on that branch')
     .option('--out <folder>', 'where runs are kept', 'runs')
-    .addOption(new Option('--format <format>', 'how it is printed').choices(['text', 'markdown', 'json']).default('text'))
+    .addOption(new Option('--format <format>', 'the output format').choices(['text', 'markdown', 'json']).default('text'))
     .action(async (runs: string[], options) => {
       const compare = await import('./compare.ts');
       ends(await compare.compareCommand(runs, options));
@@ -44,7 +44,7 @@ export function compareCommand(ends: (exitCode: number) => void): Command {
 /**
  * `firedrill trend`.
  *
- * @param ends is told the exit code
+ * @param ends receives the exit code
  */
 export function trendCommand(ends: (exitCode: number) => void): Command {
   return new Command('trend')
@@ -53,7 +53,7 @@ export function trendCommand(ends: (exitCode: number) => void): Command {
     .exitOverride()
     .option('--out <folder>', 'where runs are kept', 'runs')
     .addOption(new Option('--json', 'print it as JSON').conflicts('html'))
-    .option('--html', 'write it as a page in the folder of runs, trend-<drill>.html')
+    .option('--html', 'write it as trend-<drill>.html in the runs folder')
     .action(async (drill: string, options) => {
       const trend = await import('./trend.ts');
       ends(await trend.trendCommand(drill, options));

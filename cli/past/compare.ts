@@ -20,15 +20,15 @@ export interface CompareOptions {
  *
  * @param sides each is a run by its name or folder, several of them joined by commas (repeats), or a gate; the first is what
  *   the others are compared with, unless there is a baseline
- * @returns 0: it tells, and judges nothing
+ * @returns 0: it only reports, and gives no verdict
  * @throws ExpectedError when a run can't be read, or they have no drill in common
  */
 export async function compareCommand(sides: readonly string[], { out, baseline: source, format }: CompareOptions): Promise<number> {
-  if (sides.length < 2 && source === undefined) throw new ExpectedError('one is not enough to compare: name another run, or a baseline with --baseline');
+  if (sides.length < 2 && source === undefined) throw new ExpectedError('one run is not enough to compare: name another run, or a baseline with --baseline');
   const read = await Promise.all(sides.map((side) => sideOf(side, out)));
   const comparisons = compareRuns(read, source === undefined ? undefined : await baselineOf(source));
   const drills = new Set(read.flatMap(({ runs }) => runs.map(({ drill }) => drill)));
-  if (comparisons.length === 0) throw new ExpectedError(`these have no drill in common, but ${[...drills].join(' and ')}: compare runs of the same drill`);
+  if (comparisons.length === 0) throw new ExpectedError(`these have no drill in common (${[...drills].join(' and ')}): compare runs of the same drill`);
   const alone = [...drills].filter((drill) => comparisons.every((one) => one.drill !== drill));
   if (alone.length > 0) process.stderr.write(`${visibleLines(`only on one side, and not compared: ${alone.join(', ')}`)}\n`);
   process.stdout.write(printed(comparisons, format));
@@ -59,7 +59,7 @@ async function sideOf(text: string, out: string): Promise<Side> {
 /** A run's folder, or those of all runs of a gate. */
 function foldersOf(name: string, out: string): string[] {
   const folder = [name, join(out, name)].find(isFolder);
-  if (folder === undefined) throw new ExpectedError(`there is no run ${name}, here or in ${out}; give its name or folder, or say where runs are kept with --out`);
+  if (folder === undefined) throw new ExpectedError(`there is no run ${name}, here or in ${out}; give its name or folder, or specify where runs are kept with --out`);
   if (!existsSync(join(folder, 'gate.json'))) return [folder];
   const kept = dirname(folder);
   return readRecord(kept, basename(folder)).runs.map(({ run }) => join(kept, run));

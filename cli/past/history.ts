@@ -24,8 +24,8 @@ export interface HistoryOptions {
  * `firedrill history`: the runs of a folder, newest first, each judged from its journal, and what they say of the areas of the
  * platform.
  *
- * @returns 0, whatever the runs came to
- * @throws ExpectedError for a time that is none
+ * @returns 0, whatever the runs' verdicts
+ * @throws ExpectedError for an invalid time
  */
 export async function historyCommand({ out, drill, verdict, since, until, json = false, html = false }: HistoryOptions): Promise<number> {
   const filter: Filter = {
@@ -41,7 +41,7 @@ export async function historyCommand({ out, drill, verdict, since, until, json =
   return exitCodes.held;
 }
 
-/** A page for each drill that can have a trend; by the drill's name what it is called, beside the index. */
+/** Writes a page next to the index for each drill that can have a trend; returns their file names by drill. */
 async function writeTrends(out: string, { runs }: Listing): Promise<Map<string, string>> {
   const pages = new Map<string, string>();
   for (const [drill, own] of Map.groupBy(runs.map(({ summary }) => summary), (summary) => summary.drill)) {

@@ -14,13 +14,13 @@ export function momentOf(option: string, text: string): number {
   return wallMs;
 }
 
-/** What the name of a run tells needs no journal: those are long. Runs that were named by hand are read. */
+/** Filters by a run's name, to avoid reading long journals. Runs that were named by hand are always read. */
 export function mayPass({ drill, sinceMs = -Infinity, untilMs = Infinity }: Filter): (folder: string) => boolean {
   return (folder) => {
     const parts = partsOfRunName(folder);
     if (!parts) return true;
     const { stamp, drill: named } = parts;
-    // A name is told by the second, and before the journal's first entry.
+    // A name's time is rounded to the second, and precedes the journal's first entry.
     const soonEnough = untilMs === Infinity || stamp <= runStamp(untilMs);
     const lateEnough = sinceMs === -Infinity || stamp >= runStamp(sinceMs - 60_000);
     return (drill === undefined || named === drill) && soonEnough && lateEnough;

@@ -4,7 +4,7 @@ import type { ListedCampaign } from '../../runner/campaigns/index.ts';
 import { ExpectedError } from '../../runner/core/index.ts';
 import { readRecord } from '../gate/record.ts';
 
-/** What a folder is that has no journal of a run: a gate or a game day; undefined where it is neither. */
+/** Reads a folder without a run's journal as a gate or a game day; undefined if it is neither. */
 export function readCampaign(out: string, folder: string): ListedCampaign | undefined {
   const has = (file: string): boolean => existsSync(join(out, folder, file));
   const page = has('report.html') ? 'report.html' : null;

@@ -17,7 +17,7 @@ export interface SummedRun {
   readonly hasEnded: boolean;
 }
 
-/** @throws ExpectedError when nothing can be told of it */
+/** @throws ExpectedError when it can't be judged */
 export async function summedRun(folder: string): Promise<SummedRun> {
   const { run, problems } = await reportOf(folder);
   return summed(run, problems);
@@ -32,7 +32,7 @@ export function judgedOnce(out: string): Promise<ReadOnce<SummedRun>> {
   return readOnce(out, 'judged');
 }
 
-/** Spares the next who asks to judge a run that has just ended. */
+/** Caches a run that has just ended, so that nobody has to judge it again. */
 export async function keepJudged(out: string, run: JudgedRun): Promise<void> {
   const judged = await judgedOnce(out);
   await judged.of(run.run.id, async () => summed(run));
@@ -40,7 +40,7 @@ export async function keepJudged(out: string, run: JudgedRun): Promise<void> {
 }
 
 /**
- * All that is in a folder of runs, each judged by its journal. What is damaged or foreign is named, and keeps nothing else back.
+ * Everything in a folder of runs, each judged from its journal. Damaged or foreign folders are reported, and don't hold back the rest.
  *
  * @param wanted by the folder's name, for those that are worth reading
  */
@@ -65,7 +65,7 @@ export async function readEach<T>(out: string, wanted: (folder: string) => boole
     if (!existsSync(join(out, folder, journalFileName))) {
       const campaign = readCampaign(out, folder);
       if (campaign) campaigns.push(campaign);
-      else odd.push({ folder, why: 'it has no journal: it is not a run of firedrill, or was refused before it began' });
+      else odd.push({ folder, why: 'it has no journal: it is not a firedrill run, or was refused before it began' });
       continue;
     }
     if (!wanted(folder)) continue;

@@ -4,7 +4,7 @@ import { styleFor } from '../write-reports.ts';
 
 type Style = Awaited<ReturnType<typeof styleFor>>;
 
-/** What runs say together, in each of the forms in which it can be asked for. */
+/** A summary of several runs, in each output format. */
 export interface Shown<T extends object> {
   readonly data: T;
   /** The path of the page. */

@@ -3,11 +3,11 @@ import { loadKinds } from '../../runner/kinds/index.ts';
 import { nearest } from '../../scenarios/nearest.ts';
 import { explanationsOf } from './explanation.ts';
 
-/** Wider lines are hard to read, whatever the terminal has. */
+/** Wider lines are hard to read, however wide the terminal is. */
 const widestColumns = 100;
 
 /**
- * `firedrill explain`: all there is to know about a kind of fault or probe. Where one of each has the name, about both.
+ * `firedrill explain`: all there is to know about a kind of fault or probe. If a fault and a probe share the name, both are explained.
  *
  * @throws ExpectedError when there is no such kind
  */

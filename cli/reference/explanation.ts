@@ -8,7 +8,7 @@ import { faultSchema, probeSchema } from '../../scenarios/vocabulary.ts';
 /**
  * All there is to know about the fault or the probe of this name, for a terminal of this many columns.
  *
- * @returns two pages where one of each has the name, none where neither has
+ * @returns two pages if a fault and a probe share the name, none if neither has it
  */
 export function explanationsOf(kinds: Kinds, name: string, columns: number): string[] {
   return [
@@ -19,7 +19,7 @@ export function explanationsOf(kinds: Kinds, name: string, columns: number): str
 
 function explainFault(kinds: Kinds, name: string, columns: number): string {
   const fault = kinds.faults[name]!;
-  // A kill is undone by nobody, and nothing else can hit one target after another.
+  // A kill has no undo, and only such faults can hit one target after another.
   const without = fault.undo ? 'rolling' : 'for';
   const keys = keysOf(fileJsonSchema(faultSchema(fault), name)).filter((key) => !['id', 'kind', without].includes(key.name));
   return page({ name, kind: fault, what: fault.responds ? 'response' : 'fault', undo: undoOf(fault), keys, example: drillWithFault(kinds, name) }, columns);
@@ -50,7 +50,7 @@ function page({ name, kind, what, undo, keys, example }: Page, columns: number):
     [`${name} (${what})`, [`It ${kind.summary}.`, kind.description, undo].flatMap((text) => (text === undefined ? [] : fitted([[text]], columns)))],
     ['Keys', [...own, ...common].flatMap((key) => keyLines(key, columns))],
     ['Keys of select', fitted(keys.filter(isSelected).map((key) => [key.name.replace('select.', ''), key.description]), columns)],
-    ['Permissions (those of a whole drill: firedrill permissions <file>)', fitted(permissionRows(kind.permissions), columns)],
+    ['Permissions (for a whole drill: firedrill permissions <file>)', fitted(permissionRows(kind.permissions), columns)],
   ];
   const text = parts.filter(([, lines]) => lines.length > 0).map(([title, lines]) => `${title}\n${lines.map((line) => `  ${line}\n`).join('')}\n`).join('');
   return `${text}Example (save it as a file, then: firedrill plan <file>)\n\n${example}`;
@@ -58,7 +58,7 @@ function page({ name, kind, what, undo, keys, example }: Page, columns: number):
 
 function undoOf(fault: Fault): string {
   if (!fault.undo) return 'Not undone: the platform has to recover by itself.';
-  return `Undone by ${fault.undoneBy}. This is tried for up to ${formatDuration(undoMs(fault))}, or as long as recovery.undoTimeout says.`;
+  return `Undone by ${fault.undoneBy}. This is tried for up to ${formatDuration(undoMs(fault))}, or for recovery.undoTimeout if that is set.`;
 }
 
 function keyLines({ name, type, required, default: value, description }: Key, columns: number): string[] {

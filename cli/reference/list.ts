@@ -14,7 +14,7 @@ import { visibleLines } from '../visible-lines.ts';
 
 export interface ListOptions {
   readonly json?: boolean;
-  /** Of drills: whether the platform can run them, by planning each. */
+  /** For drills: whether the platform can run them, found by planning each. */
   readonly fits?: boolean;
   readonly env?: string;
   readonly lab?: string;
@@ -30,9 +30,9 @@ export async function listCommand(what: Listable, { json = false, fits = false, 
 }
 
 async function listFitting(what: Listable, json: boolean, platform: Pick<ListOptions, 'env' | 'lab'>): Promise<ExitCode> {
-  if (what !== 'drills') throw new ExpectedError('--fits is about drills: firedrill list drills --fits');
+  if (what !== 'drills') throw new ExpectedError('--fits only applies to drills: firedrill list drills --fits');
   const chosen = await chooseEnvironment(platform);
-  if (!chosen) throw new ExpectedError('say which platform the drills are to fit, with --env or --lab; firedrill init writes an environment file');
+  if (!chosen) throw new ExpectedError('specify the platform to check the drills against with --env or --lab; firedrill init writes an environment file');
   const all = await orSayHowToGrant(() => fittingDrills(chosen.environment), chosen.environment);
   process.stdout.write(json ? `${JSON.stringify(all, null, 2)}\n` : visibleLines(fittingText(all, chosen.environment.name, terminalColumns(process.stdout))));
   return exitCodes.held;
@@ -59,7 +59,7 @@ interface Listed {
 /**
  * Names, and beside each what it is. Ends in a newline.
  *
- * @param columns how many characters a line of the terminal has; undefined where there is none
+ * @param columns the terminal's width; undefined without a terminal
  */
 export function listText(found: readonly Listed[], columns: number | undefined): string {
   return tableLines({ rows: found.map(({ name, summary }) => [name, summary]) }, columns).flat().map((line) => `${line}\n`).join('');

@@ -25,19 +25,19 @@ export interface ScheduleOptions {
 }
 
 /**
- * `firedrill gameday schedule`: runs the drills of a game day's schedule, each slot once, until it is told to end.
+ * `firedrill gameday schedule`: runs the drills of a game day's schedule, each slot once, until it is stopped.
  *
  * @param file the game day's
- * @returns the exit code: 0 when it ended between two drills; that of the drill that it ended; with `once` the worst of what was run
- * @throws ExpectedError when the file has no schedule, no platform is named, or another scheduler works with the state
+ * @returns the exit code: 0 when it ended between two drills; that of the drill that it interrupted; with `once` the worst of what was run
+ * @throws ExpectedError when the file has no schedule, no platform is named, or another scheduler is using the state
  */
 export async function scheduleCommand(file: string, options: ScheduleOptions): Promise<number> {
   const gameday = await readGameday(file);
   const schedule = scheduleOf(gameday);
   const { state: folder } = options;
-  if (folder === undefined) throw new ExpectedError('say where the state of the schedule is kept, with --state: by it each slot is run once');
+  if (folder === undefined) throw new ExpectedError("specify where to keep the schedule's state with --state: it ensures that each slot runs only once");
   const onPlatform = await platformOfDay(gameday, file, options);
-  if (!onPlatform) throw new ExpectedError('say on which platform the drills run, with --env or --lab, or with environment in the file');
+  if (!onPlatform) throw new ExpectedError('specify the platform to run the drills on with --env or --lab, or with environment in the file');
   const { platform, chosen } = onPlatform;
   requireDrillApprovals(chosen.environment);
   const kinds = await loadKinds();
@@ -48,12 +48,12 @@ export async function scheduleCommand(file: string, options: ScheduleOptions): P
   const drills = async (slot: Slot): Promise<SlotDrill[]> => drillsOf(slot, schedule.find(({ name }) => name === slot.of)!, tagged, named);
   const lacksApproval = async (drill: SlotDrill): Promise<readonly string[]> =>
     unapproved({ scenario: await scenarioOf(drill, kinds), environment: chosen.environment, drill, platform: platformWords(platform), allowProtected: options.allowProtected, out });
-  // A drill that can't be loaded, or that nobody has approved, is told now, not in the night.
+  // A drill that can't be loaded, or that nobody has approved, is reported now, not in the middle of the night.
   for (const drill of schedule.flatMap((slot) => slot.drills ?? [])) {
     for (const lack of await lacksApproval(drillsOf({ key: '' }, { drills: [drill] }, tagged, named)[0]!)) note(`will be left out: ${lack}`);
   }
 
-  const interrupt = interruptSignal('still ending: a drill that is under way undoes what it did');
+  const interrupt = interruptSignal('still stopping: the current drill is undoing its faults');
   const state = await openStateFile(folder, realClock);
   try {
     const lock = await lockState(folder, realClock, note);
@@ -95,11 +95,11 @@ export async function scheduleCommand(file: string, options: ScheduleOptions): P
 /** @throws ExpectedError when it has none */
 export function scheduleOf({ schedule, name }: Gameday): readonly GamedaySlot[] {
   if (schedule) return schedule;
-  throw new ExpectedError(`game day ${name} has no schedule, only a day: firedrill gameday run`);
+  throw new ExpectedError(`game day ${name} has no schedule, only a single day; run it with: firedrill gameday run`);
 }
 
-/** A slot of the file as what recurs. */
+/** A slot of the file, as a recurrence. */
 export function recurringOf({ name, cron, timeZone, jitter = 0, late }: GamedaySlot, gameday: Gameday): Recurring {
-  // The file is refused when neither says it.
+  // The file is refused when neither sets it.
   return { name, cron, timeZone: timeZone ?? gameday.timeZone!, jitterMs: jitter, lateMs: late };
 }

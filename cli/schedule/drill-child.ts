@@ -26,10 +26,10 @@ export interface Planned {
   readonly said: string;
 }
 
-/** How many of its last lines a process that failed is quoted by. */
+/** How many of a failed process's last lines are quoted. */
 const mostLines = 8;
 
-/** Touches nothing. When `stop` aborts, the look is broken off. */
+/** Touches nothing. When `stop` aborts, planning is cancelled. */
 export async function planDrill(drill: SlotDrill, options: ChildOptions, stop: AbortSignal): Promise<Planned> {
   const child = start([...options.program, 'plan', '--json', ...wordsOf(drill, options)], ['ignore', 'pipe', 'pipe']);
   let [printed, said] = ['', ''];
@@ -37,7 +37,7 @@ export async function planDrill(drill: SlotDrill, options: ChildOptions, stop: A
   child.stderr!.setEncoding('utf8').on('data', (text: string) => void (said += text));
   const exit = await ended(child, stop);
   const plan = readPrintedPlan(printed);
-  if (!plan) return { exit, said: lastLines(said) || 'firedrill plan said nothing' };
+  if (!plan) return { exit, said: lastLines(said) || 'firedrill plan printed nothing' };
   return { exit, hash: plan.hash, plan: plan.plan, said: lastLines(said) };
 }
 
@@ -45,7 +45,7 @@ export async function planDrill(drill: SlotDrill, options: ChildOptions, stop: A
  * Runs what was planned, and nothing else. When `stop` aborts, the drill is told to end, and waited for until it has undone
  * what it did.
  *
- * @param log the file to which goes what it says
+ * @param log the file for its output
  */
 export async function runDrill(drill: SlotDrill, plan: string, options: ChildOptions, log: string, stop: AbortSignal): Promise<{ exit: number; said: string }> {
   const file = openSync(log, appendHere, privateFile.mode);
@@ -65,7 +65,7 @@ function start([command, ...words]: readonly string[], stdio: ('ignore' | 'pipe'
 
 async function ended(child: ChildProcess, stop: AbortSignal): Promise<number> {
   const end = await childEnd(child, stop, 'SIGTERM');
-  // Once a run has begun it hears what it is told, and undoes: one that dies of it had not.
+  // A run that has begun handles the signal and undoes its faults: one that dies of it had not begun.
   return stop.aborted && end.killedBy === 'SIGTERM' ? exitCodes.interrupted : exitNumber(end);
 }
 

@@ -14,25 +14,25 @@ import { quoted } from '../../scenarios/shell.ts';
  * What became of a slot whose scheduler died before it had ended.
  *
  * @param out the folder of runs
- * @returns its run, where it got so far, and what a human does about it
+ * @returns its run, if it got that far, and what a human should do about it
  */
 export async function whatItLeft({ begun }: OpenSlot, out: string, { environment, file }: ChosenEnvironment): Promise<{ run?: string; todo: string }> {
   const sweep = `to be sure that nothing is left broken: firedrill recover --sweep --env ${quoted(file)}`;
-  if (!begun) return { todo: `no drill of it was under way; ${sweep}` };
+  if (!begun) return { todo: `none of its drills was running; ${sweep}` };
   const name = await findRunOf(out, begun.seed, Date.parse(begun.at));
-  if (name === undefined) return { todo: `it had not come so far as to break anything; ${sweep}` };
+  if (name === undefined) return { todo: `it had not broken anything yet; ${sweep}` };
   const run = join(out, name);
   return { run, todo: todoFor(await readRun(run), await isUnderWay(name, environment), run, out) };
 }
 
 function todoFor(left: LeftRun | NotBegun, underWay: boolean, run: string, out: string): string {
-  if (underWay) return `run ${basename(run)} is still under way by itself, and undoes what it does; afterwards: firedrill recover ${quoted(basename(run))} --out ${quoted(out)}`;
+  if (underWay) return `run ${basename(run)} is still running on its own, and will undo its faults; afterwards: firedrill recover ${quoted(basename(run))} --out ${quoted(out)}`;
   if (left instanceof NotBegun) return left.message;
   if (left.open.length > 0) return howToRecover(left);
-  return `run ${basename(run)} has left nothing to undo, as far as its journal goes; to be sure: firedrill recover ${quoted(basename(run))} --out ${quoted(out)}`;
+  return `run ${basename(run)} has left nothing to undo, according to its journal; to be sure: firedrill recover ${quoted(basename(run))} --out ${quoted(out)}`;
 }
 
-/** Whether it holds the lock and lives here. Of a lock in the cluster nothing is known that a journal doesn't say. */
+/** Whether it holds the lock and is alive on this machine. A lock in the cluster reveals nothing that the journal doesn't. */
 async function isUnderWay(run: string, environment: Environment): Promise<boolean> {
   if (environment.lock?.lease) return false;
   const world = connect(environment, { version: version(), clock: realClock, mask, variables: process.env });

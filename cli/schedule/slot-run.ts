@@ -12,7 +12,7 @@ export interface SlotRunInput {
   readonly clock: Clock;
   readonly child: ChildOptions;
   readonly calendar: Calendar;
-  /** At least so long between two kills of one group; any time when left out. */
+  /** The minimum time between two kills in one group; no minimum when omitted. */
   readonly betweenKillsMs: number | undefined;
   /** See `platformKey`. */
   readonly platform: string;
@@ -20,7 +20,7 @@ export interface SlotRunInput {
   readonly stopsWhenBroken: boolean;
   drillsOf(slot: Slot): Promise<readonly SlotDrill[]>;
   scenarioOf(drill: SlotDrill): Promise<Scenario>;
-  /** Why it would be refused for want of an approval; empty when it would not. */
+  /** Why it would be refused for lack of an approval; empty when it would not. */
   lacksApproval(drill: SlotDrill): Promise<readonly string[]>;
   note(text: string): void;
 }
@@ -54,7 +54,7 @@ export async function runSlotDrills(slot: Slot, input: SlotRunInput, stop: Abort
     await state.append({ type: 'begun', slot: slot.key, drill: name, seed });
     const log = join(folder, 'logs', `${slot.key.replaceAll(/[^\w.-]+/g, '_')}.log`);
     mkdirSync(join(folder, 'logs'), privateFolder);
-    note(`drill ${name} of slot ${slot.key} begins; what it says is in ${log}`);
+    note(`drill ${name} of slot ${slot.key} begins; its output is in ${log}`);
     const { exit, said } = await runDrill(drill, planned.hash, child, log, stop);
     const run = await findRunOf(child.out, seed, begunMs);
     const says = untouched.has(exit) || run === undefined ? { says: said } : {};
@@ -64,11 +64,11 @@ export async function runSlotDrills(slot: Slot, input: SlotRunInput, stop: Abort
     exits.push(exit);
     if (exit === exitCodes.notUndone || exit === exitCodes.interrupted || (exit !== exitCodes.held && input.stopsWhenBroken)) break;
   }
-  if (exits.length === 0) return { skipped: 'the scheduler was ended before a drill of it had begun' };
+  if (exits.length === 0) return { skipped: "the scheduler was stopped before any of the slot's drills began" };
   return { exit: mostSevere(exits, exitCodes.notUndone) };
 }
 
-/** What only the schedule forbids: the rest is the guard's. */
+/** Only the schedule's own restrictions: the guard checks the rest. */
 async function whyNot(drill: SlotDrill, { plan }: Required<Pick<Planned, 'plan'>>, input: SlotRunInput): Promise<string | undefined> {
   const { clock, child, betweenKillsMs, calendar, platform } = input;
   const wallMs = clock.wall();

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { Refused, type Clock } from '../../runner/core/index.ts';
 import { fileStore, takeLock, type Lock, type LockStore } from '../../runner/recovery/index.ts';
 
-/** The lock of a state folder: one scheduler works with it at a time. */
+/** The lock of a state folder: one scheduler can use it at a time. */
 export function stateLockStore(folder: string, clock: Clock): LockStore {
   return fileStore(join(folder, 'schedule.lock'), clock);
 }
@@ -11,18 +11,18 @@ export function stateLockStore(folder: string, clock: Clock): LockStore {
 /**
  * Keeps a second scheduler out of a state folder, on this machine and on others that share it.
  *
- * @throws Refused when another is at work
+ * @throws Refused when another is running
  */
 export async function lockState(folder: string, clock: Clock, note: (text: string) => void): Promise<Lock> {
   const store = stateLockStore(folder, clock);
-  // A container that is started again has the name and the process number of the one before: this process holds nothing yet.
+  // A restarted container has the same host name and process id as its predecessor, and this process holds nothing yet.
   await store.change((held) => (held?.host === hostname() && held.pid === process.pid ? undefined : held));
   try {
     return await takeLock({ environment: { name: 'schedule' }, store, run: 'scheduler', folder, clock, note, restoring: true });
   } catch (error) {
     if (!(error instanceof Refused)) throw error;
     const held = await store.read();
-    const who = held ? `process ${held.pid} on ${held.host}, since ${held.since}` : 'it has ended meanwhile';
-    throw new Refused([`another scheduler works with the state in ${folder} (${who}); end that one first (SIGTERM), or give another --state`]);
+    const who = held ? `process ${held.pid} on ${held.host}, since ${held.since}` : 'it has since exited';
+    throw new Refused([`another scheduler is using the state in ${folder} (${who}); stop it first (SIGTERM), or give another --state`]);
   }
 }

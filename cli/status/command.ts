@@ -27,7 +27,7 @@ export interface StatusOptions {
 /**
  * `firedrill status`: the next slots, the last verdicts, and whether anything is broken right now. Touches nothing.
  *
- * @returns the exit code: 0 when nothing is broken, 6 when something is, 4 when that could not be told
+ * @returns the exit code: 0 when nothing is broken, 6 when something is, 4 when that is unknown
  */
 export async function statusCommand(options: StatusOptions): Promise<number> {
   const chosen = await chooseEnvironment(options);

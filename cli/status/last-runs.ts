@@ -9,7 +9,7 @@ import { runningNow } from '../running.ts';
 /**
  * The newest run of each drill that has one, newest first. Only those are read: journals are long.
  *
- * @param held locks that are known, beside those of this machine
+ * @param held locks known in addition to those of this machine
  */
 export async function lastRuns(out: string, held: readonly LockRecord[]): Promise<LastRun[]> {
   const found = new Map<string, LastRun>();

@@ -10,7 +10,7 @@ import { quoted } from '../../scenarios/shell.ts';
 /**
  * What carries firedrill's ownership tags on a platform, as `firedrill recover --sweep` would find it. Only looks.
  *
- * @param underWay runs that are alive: what they have marked is theirs
+ * @param underWay live runs, whose tags are not leftovers
  * @throws Refused when this is another account or cluster
  */
 export async function platformTags({ environment, file }: ChosenEnvironment, underWay: readonly string[]): Promise<{ broken: Broken[]; unknown: string[] }> {

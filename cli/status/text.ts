@@ -6,23 +6,23 @@ import { holdText } from '../../runner/recovery/index.ts';
 /**
  * Where things stand, for people. Ends in a newline.
  *
- * @param columns how many characters a line of the terminal has; undefined where there is none
+ * @param columns the terminal's width; undefined without a terminal
  */
 export function statusText({ holds, schedule, last, underWay, breaking, elsewhere, broken, unknown }: Status, columns?: number): string {
   const lines: [title: string, texts: string[]][] = [
-    ...(holds ? [['on hold', holds.map((hold) => `${holdText(hold)}, in ${hold.where}; end it with: firedrill stop --release`)] as [string, string[]]] : []),
+    ...(holds ? [['on hold', holds.map((hold) => `${holdText(hold)}, in ${hold.where}; lift it with: firedrill stop --release`)] as [string, string[]]] : []),
     ...(schedule
       ? ([
-          ['scheduler', [schedule.scheduler ? `at work: process ${schedule.scheduler.pid} on ${schedule.scheduler.host}, since ${schedule.scheduler.since}` : 'none is at work']],
+          ['scheduler', [schedule.scheduler ? `running: process ${schedule.scheduler.pid} on ${schedule.scheduler.host}, since ${schedule.scheduler.since}` : 'not running']],
           ['next slots', schedule.next.length > 0 ? schedule.next.map(({ of, wall, timeZone, at, begins }) => `${of}: ${wall.replace('T', ' ')} ${timeZone} (${at}${begins === at ? '' : `, begins ${begins}`})`) : ['none']],
-          ...(schedule.open.length > 0 ? [['not ended', [...schedule.open]]] : []),
+          ...(schedule.open.length > 0 ? [['unfinished', [...schedule.open]]] : []),
         ] as [string, string[]][])
       : []),
-    ['last verdicts', last.length > 0 ? last.map(({ drill, running, verdict, exitCode, at, run }) => (running ? `… ${drill}: running since ${at}, run ${run}` : `${signs[verdict]} ${drill}: ${verdict}, exit code ${exitCode}, ${at}, run ${run}`)) : ['no run is there']],
+    ['last verdicts', last.length > 0 ? last.map(({ drill, running, verdict, exitCode, at, run }) => (running ? `… ${drill}: running since ${at}, run ${run}` : `${signs[verdict]} ${drill}: ${verdict}, exit code ${exitCode}, ${at}, run ${run}`)) : ['no runs yet']],
     ...(underWay.length > 0 ? [['under way', underWay.map((run) => `run ${run}`)] as [string, string[]]] : []),
-    ['broken now', broken.length + breaking.length > 0 ? [...broken.map(brokenText), ...breaking.map(breakingText)] : ['nothing that is known']],
+    ['broken now', broken.length + breaking.length > 0 ? [...broken.map(brokenText), ...breaking.map(breakingText)] : ['nothing known']],
     ...(elsewhere.length > 0 ? [['elsewhere', elsewhere.map(elsewhereText)] as [string, string[]]] : []),
-    ...(unknown.length > 0 ? [['not known', [...unknown]] as [string, string[]]] : []),
+    ...(unknown.length > 0 ? [['unknown', [...unknown]] as [string, string[]]] : []),
   ];
   const beside = columns === undefined ? undefined : columns - titleWidth;
   return lines

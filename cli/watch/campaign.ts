@@ -36,7 +36,7 @@ async function dayNow(folder: string): Promise<string> {
     const step = Math.min(steps.length, (cutOff?.step ?? next) + 1);
     return `Game day ${day.title}: step ${step} of ${steps.length}, ${drills.filter(({ state }) => state === 'run').length} of ${drills.length} drills done${coming?.kind === 'drill' ? `; next: ${coming.title}` : ''}`;
   } catch (error) {
-    // It has only just begun, and its first line isn't whole.
+    // It has only just begun, and its first line is incomplete.
     if (error instanceof ExpectedError) return '';
     throw error;
   }

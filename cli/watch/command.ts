@@ -26,10 +26,10 @@ export interface WatchOptions {
   readonly json?: boolean;
 }
 
-/** How often those who watch the page are sent something, and how often it is judged at most, in milliseconds. */
+/** How often the page's viewers get an update, and how often the run is judged at most, in milliseconds. */
 const nowEveryMs = 500;
 const pictureEveryMs = 1_000;
-/** Judging a long run takes a while: it has at most this part of the time. */
+/** Judging a long run takes a while: it gets at most this share of the time. */
 const judgingPart = 0.1;
 
 /**
@@ -37,10 +37,10 @@ const judgingPart = 0.1;
  *
  * @param run its name or its folder; the newest when left out
  * @returns the exit code: 0, however the run ended
- * @throws ExpectedError when there is no such run, or the port can't be had
+ * @throws ExpectedError when there is no such run, or the port is not available
  */
 export async function watchCommand(run: string | undefined, options: WatchOptions): Promise<number> {
-  // The run goes first.
+  // The run has priority.
   setPriority(0, constants.priority.PRIORITY_BELOW_NORMAL);
   const stop = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => stop.abort());
@@ -65,7 +65,7 @@ async function onTerminal(folder: string, { json = false }: WatchOptions, stop: 
   if (ended && !json) process.stdout.write(await closingText((await reportOf(folder)).run, process.stdout, [folder]));
 }
 
-/** How often it is looked whether another run has begun, in milliseconds. */
+/** How often to check whether another run has begun, in milliseconds. */
 const lookEveryMs = 1_000;
 
 /** @param fixed the run that was asked for; undefined: whichever is under way, one after the other */
@@ -75,17 +75,17 @@ async function onPage(fixed: string | undefined, port: number, options: WatchOpt
   const token = randomBytes(16).toString('hex');
   const stop = (): string => {
     const run = wall.run();
-    if (run === undefined) return 'not asked: no run has begun';
+    if (run === undefined) return 'not stopped: no run has begun';
     const asked = wall;
     const [node, ...program] = thisProgram();
     const child = spawn(node!, [...program, 'stop', '--run', run, ...platformWords(options)], { stdio: ['ignore', 'pipe', 'pipe'] });
     let said = '';
     for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', (text: string) => asked.saidOfStop((said += text)));
     child.on('error', (error) => asked.saidOfStop(`firedrill stop could not be started: ${error.message}`));
-    return `asking run ${run} to end and to undo`;
+    return `asking run ${run} to stop and undo its faults`;
   };
   const server = await serveWall({ port, token, stop });
-  process.stdout.write(`watching ${fixed ?? `${environment === undefined ? 'the newest run' : environment}, drill after drill`}\n\n  http://127.0.0.1:${server.port}/\n\ntoken of the stop button: ${token}\n`);
+  process.stdout.write(`watching ${fixed ?? `${environment === undefined ? 'the newest run' : environment}, drill after drill`}\n\n  http://127.0.0.1:${server.port}/\n\ntoken for the stop button: ${token}\n`);
 
   let changed = true;
   let nextPictureMs = 0;
@@ -130,7 +130,7 @@ interface Look {
   readonly wall: Wall;
 }
 
-/** Resolves with the folder of another run once there is one; until then the page is told what comes. */
+/** Resolves with the folder of another run once there is one; until then the page shows what comes next. */
 async function lookFor(folder: string | undefined, { out, environment, wall }: Look, signal: AbortSignal): Promise<string | undefined> {
   for (;;) {
     if (signal.aborted) return folder;
@@ -149,6 +149,6 @@ async function folderOf(run: string | undefined, out: string): Promise<string> {
     return resolve(out, newest);
   }
   const found = [resolve(run), resolve(out, run)].find((folder) => existsSync(join(folder, journalFileName)));
-  if (found === undefined) throw new ExpectedError(`there is no run ${run}, neither as a folder with a ${journalFileName} nor in ${out}`);
+  if (found === undefined) throw new ExpectedError(`there is no run ${run}, either as a folder with a ${journalFileName} or in ${out}`);
   return found;
 }

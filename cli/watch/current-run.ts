@@ -5,10 +5,10 @@ import { runNames } from '../../runner/recovery/index.ts';
 import { recordsIn, withStores } from '../lock-stores.ts';
 
 /**
- * The run to look at: the newest in the folder of runs; of an environment that was named the one that holds its lock on this
- * machine, wherever its folder is. What is over stays until something newer begins.
+ * The run to show: the newest in the folder of runs or, for a named environment, the one that holds its lock on this
+ * machine, wherever its folder is. A finished run stays until a newer one begins.
  *
- * @param now the folder of the run that is looked at
+ * @param now the folder of the run being shown
  * @param environment its name, when the user gave one
  * @returns undefined where there is none yet
  */

@@ -12,31 +12,31 @@ export type WallEvent = 'now' | 'picture';
 /** The live page, served on this machine's loopback alone. */
 export interface WallServer {
   readonly port: number;
-  /** Sends the newest state to all who watch. One who is slow gets it when it can take it, and nothing of what was between. */
+  /** Sends the newest state to all viewers. A slow one gets it when it is ready, and skips the states in between. */
   send(event: WallEvent, data: string): void;
   close(): Promise<void>;
 }
 
 export interface WallServerOptions {
-  /** 0 for any that is free. */
+  /** 0 for any free port. */
   readonly port: number;
   /** Whoever knows it may stop the run. */
   readonly token: string;
-  /** Asks the run to stop; returns what the one who asked is told. */
+  /** Asks the run to stop; returns the reply. */
   stop(): string;
 }
 
 const mostWatchers = 200;
-/** How soon a browser that lost its connection comes again, in milliseconds. */
+/** How soon a browser that lost its connection reconnects, in milliseconds. */
 const retryMs = 1_000;
 
 interface Watcher {
   readonly response: ServerResponse;
-  /** What it has not got, as it was still busy with what came before. */
+  /** The events that it missed while it was still busy with earlier ones. */
   readonly stale: Set<WallEvent>;
 }
 
-/** @throws ExpectedError when the port can't be had */
+/** @throws ExpectedError when the port is not available */
 export async function serveWall({ port, token, stop }: WallServerOptions): Promise<WallServer> {
   const newest = new Map<WallEvent, string>();
   const watchers = new Set<Watcher>();
@@ -49,7 +49,7 @@ export async function serveWall({ port, token, stop }: WallServerOptions): Promi
     else watcher.response.write(`event: ${event}\ndata: ${data}\n\n`);
   };
   const watch = (response: ServerResponse): void => {
-    if (watchers.size >= mostWatchers) return answer(response, 503, 'too many are watching');
+    if (watchers.size >= mostWatchers) return answer(response, 503, 'too many viewers');
     const watcher: Watcher = { response, stale: new Set() };
     response.writeHead(200, { ...headers, 'content-type': 'text/event-stream' });
     response.write(`retry: ${retryMs}\n\n`);
@@ -71,10 +71,10 @@ export async function serveWall({ port, token, stop }: WallServerOptions): Promi
     const { method = '', url = '' } = request;
     if (url === '/stop') {
       if (method !== 'POST') return answer(response, 405, 'to stop a run, POST with the token');
-      if (!isToken(request.headers['x-firedrill-token'], token)) return answer(response, 401, 'not asked: that is not the token, which firedrill watch has printed on its terminal');
+      if (!isToken(request.headers['x-firedrill-token'], token)) return answer(response, 401, 'not stopped: wrong token; use the one that firedrill watch printed on its terminal');
       return answer(response, 202, stop());
     }
-    if (method !== 'GET') return answer(response, 405, 'this can only be read');
+    if (method !== 'GET') return answer(response, 405, 'this page is read-only');
     if (url === '/events') return watch(response);
     const file = files[url];
     return file ? answer(response, 200, file.text, file.type) : answer(response, 404, 'there is nothing here');
@@ -120,7 +120,7 @@ function answer(response: ServerResponse, status: number, text: string, type = '
 }
 
 /**
- * A name that was made to point at this machine (DNS rebinding) comes with a Host of its own; a page of somebody else's that
+ * A name that was made to point at this machine (DNS rebinding) comes with a Host of its own; a foreign page that
  * sends a request here comes with its Origin.
  */
 function whyRefused({ headers: { host, origin, 'sec-fetch-site': site } }: IncomingMessage, port: number): string | undefined {
@@ -131,7 +131,7 @@ function whyRefused({ headers: { host, origin, 'sec-fetch-site': site } }: Incom
   return undefined;
 }
 
-/** In a time that says nothing of how much of it was right. */
+/** Compares in constant time. */
 function isToken(given: string | string[] | undefined, token: string): boolean {
   const hash = (text: string): Buffer => createHash('sha256').update(text).digest();
   return typeof given === 'string' && timingSafeEqual(hash(given), hash(token));

@@ -5,12 +5,12 @@ import type { Entry, Followed } from '../../runner/journal/index.ts';
 import { judge, type JudgedRun, type JudgeOptions } from '../../runner/judging/index.ts';
 import { follow, newProgress } from '../live/progress.ts';
 
-/** After so long without an entry somebody should be told; probes are written down more often. Milliseconds. */
+/** Warn after this long without an entry; probe results are written more often. Milliseconds. */
 const silentAfterMs = 10_000;
 
 /** What the live page shows of a run, kept up to date from its journal. */
 export interface Wall {
-  /** @param recorded the histories that these entries say are whole */
+  /** @param recorded the histories that these entries say are complete */
   take(followed: Followed, recorded?: JudgeOptions['recorded']): void;
   /** What a watcher sees at once, as JSON. */
   now(): string;
@@ -18,7 +18,7 @@ export interface Wall {
   picture(): string | undefined;
   /** Tells what the run is a part of, and what comes next. */
   comes(text: string): void;
-  /** Tells those who watch what came of the wish to stop. */
+  /** Shows viewers the result of the stop request. */
   saidOfStop(text: string): void;
   /** The run's name; undefined before its first entry. */
   run(): string | undefined;
@@ -31,7 +31,7 @@ export function createWall(clock: Clock): Wall {
   let stopSaid = '';
   let recorded: NonNullable<JudgeOptions['recorded']> = new Map();
 
-  /** The last that was judged: it takes longer than to follow, so it lags behind on a long run. */
+  /** The latest judgement: judging is slower than following, so it lags behind on a long run. */
   let judged: JudgedRun | undefined;
   let coming = '';
 
@@ -50,7 +50,7 @@ export function createWall(clock: Clock): Wall {
       ended: progress.ended !== undefined,
     };
   };
-  /** What was judged counts from the first fault. */
+  /** Judged times count from the first fault. */
   const limitNow = (): ReturnType<typeof nextLimit> => {
     const limit = judged ? nextLimit(judged, badProbes(judged)) : null;
     return limit && { ...limit, atMs: limit.atMs + (progress.firstFaultMs ?? 0) };
@@ -75,7 +75,7 @@ export function createWall(clock: Clock): Wall {
     now() {
       const seen = state();
       const quietMs = clock.now() - heardMs;
-      // A verdict is one only when all of the run was judged.
+      // A verdict only counts once the whole run has been judged.
       const verdict = seen.ended && judged && judged.run.outcome !== null ? judged : undefined;
       return JSON.stringify({
         title: progress.title || 'waiting for a run',

@@ -53,7 +53,7 @@ describe('firedrill check', () => {
     assert.equal(check(log, '--initial', '1').status, 1);
     const { status, stderr } = check(head + stale[0]!, '--initial', '0');
     assert.equal(status, 2);
-    assert.match(stderr, /is a history of etcd, which tells what was there at first; leave --initial out/);
+    assert.match(stderr, /is a history of etcd, which records its initial state; omit --initial/);
   });
 
   it('prints its findings as JSON', () => {

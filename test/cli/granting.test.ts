@@ -15,9 +15,9 @@ describe('what grants missing rights at AWS', () => {
     'arn:aws:iam::123456789012:user/dev': iam('user', 'dev'),
     'arn:aws:iam::123456789012:user/teams/web/dev': iam('user', 'dev'),
     'arn:aws:sts::123456789012:assumed-role/drills/i-0123': iam('role', 'drills'),
-    'arn:aws:sts::123456789012:assumed-role/AWSReservedSSO_Drills_Staging_0a1b2c3d/dev@example.com': `in IAM Identity Center, add to the permission set Drills_Staging the policy of: ${printed}`,
-    'arn:aws:sts::123456789012:federated-user/dev': `give arn:aws:sts::123456789012:federated-user/dev the policy of: ${printed}`,
-    'arn:aws:iam::123456789012:root': `nobody in this account can: these are the credentials of its root user, which only policies of the organization hold back. Use a role, with the policy of: ${printed}`,
+    'arn:aws:sts::123456789012:assumed-role/AWSReservedSSO_Drills_Staging_0a1b2c3d/dev@example.com': `in IAM Identity Center, add this policy to the permission set Drills_Staging: ${printed}`,
+    'arn:aws:sts::123456789012:federated-user/dev': `give arn:aws:sts::123456789012:federated-user/dev this policy: ${printed}`,
+    'arn:aws:iam::123456789012:root': `nobody in this account can: these are the credentials of its root user, which only policies of the organization can restrict. Use a role, with this policy: ${printed}`,
   };
   for (const [arn, command] of Object.entries(table)) {
     it(`is for ${arn.replace(/^.*\d:/, '')}`, async () => {
@@ -26,7 +26,7 @@ describe('what grants missing rights at AWS', () => {
       try {
         const endpoint = `http://127.0.0.1:${(sts.address() as AddressInfo).port}`;
         const environment = environmentSchema.parse({ name: 'staging', aws: { region: 'eu-west-1', accountId: '123456789012', endpoint, credentials: { accessKeyId: 'AKIAEXAMPLE', secretAccessKey: 'not-a-secret' } } });
-        assert.deepEqual(await howToGrant(['aws'], environment, drill), [`all that it needs, for whoever grants it: ${command}`]);
+        assert.deepEqual(await howToGrant(['aws'], environment, drill), [`to grant everything it needs: ${command}`]);
       } finally {
         sts.closeAllConnections();
         sts.close();

@@ -18,7 +18,7 @@ describe('an IAM policy as it is applied', () => {
       asTerraform([policy], 'my staging'),
       `resource "aws_iam_policy" "firedrill" {
   name        = "firedrill-my-staging"
-  description = "What firedrill needs to break things and to undo it"
+  description = "What firedrill needs to break things and restore them"
   policy = jsonencode({
     Version = "2012-10-17"
     Statement = [{

@@ -20,8 +20,8 @@ describe('firedrill stop without a name', () => {
     assert.equal(meant('/home/a', held('a', '/home/a', 'another'), held('b', '/home/a')), 'b');
   });
 
-  it('is told of the runs of others, and ends none of them, where there are several and none is of this folder', () => {
-    assert.throws(() => meant('/home/c', held('a', '/home/a'), held('b', '/home/b')), /^ExpectedError: several runs are under way, and none is of this folder or its environment; say which one/);
+  it('is told of the runs of others, and ends none of them, where there are several and none belongs to this folder', () => {
+    assert.throws(() => meant('/home/c', held('a', '/home/a'), held('b', '/home/b')), /^ExpectedError: several runs are under way, and none belongs to this folder or its environment; choose one/);
   });
 
   it('asks which one where it cannot be told, and lists those that it may mean', () => {

@@ -73,7 +73,7 @@ describe('what commands print', () => {
     const gate = gateResult({ runs: ended, notRun: [{ drill: drills[0]!, round: 2, why: 'the time for the whole was over' }], notWhole: ['group peer-3.etcd3.eu-west-1.i.lab.example.com has 0 of 1 in service'], comparison: compareWith(baseline, 'firedrill.baseline.json', drills, ended) });
     const { plan } = runs.find(({ run }) => run.drill === 'node-loss')!;
     return {
-      history: historyText(listingOf(summaries.map((summary) => ({ summary, folder: summary.run, hasPage: true, problems: [] })), { odd: [{ folder: 'photos', why: 'it has no journal: it is not a run of firedrill, or was refused before it began' }] }, {}), style),
+      history: historyText(listingOf(summaries.map((summary) => ({ summary, folder: summary.run, hasPage: true, problems: [] })), { odd: [{ folder: 'photos', why: 'it has no journal: it is not a firedrill run, or was refused before it began' }] }, {}), style),
       compare: comparisonText(compareRuns(sides)[0]!, columns),
       'compare, two sides': comparisonText(compareRuns(sides.slice(0, 2))[0]!, columns),
       trend: trendText(trendOf('etcd-zone-plus-one', summaries.filter(({ drill }) => drill === 'etcd-zone-plus-one')), style),

@@ -115,8 +115,8 @@ describe('the command line', () => {
     ['the environment of a lab that is gone', () => ['plan', 'etcd-member-loss', '--env', file('e.yaml', 'name: x\nenter: { pid: 1, startTime: 1 }\n')], /process 1, whose namespaces this platform uses, is gone/],
     ['a run that is not there', () => ['report', join(folder, 'no')], /can't be read: ENOENT.*give the folder of a run/],
     ['a sweep of nowhere', () => ['recover', '--sweep'], /say which platform to sweep, with --env or --lab/],
-    ['a sweep of one run', () => ['recover', 'a-run', '--sweep', '--lab', 'x'], /--sweep undoes what all runs have left: leave a-run out, or --sweep/],
-    ['a run to recover that is not there', () => ['recover', '20260101T000000Z-a-drill-cafe', '--out', folder], /there is no run 20260101T000000Z-a-drill-cafe in .*; say where its runs are kept with --out/],
+    ['a sweep of one run', () => ['recover', 'a-run', '--sweep', '--lab', 'x'], /--sweep undoes what all runs have left: omit either a-run or --sweep/],
+    ['a run to recover that is not there', () => ['recover', '20260101T000000Z-a-drill-cafe', '--out', folder], /there is no run 20260101T000000Z-a-drill-cafe in .*; specify where runs are kept with --out/],
     ['a platform that lacks what the drill breaks', () => ['run', 'etcd-member-loss', '--env', file('e.yaml', 'name: x\n')], /fault member: the environment file names no etcd/],
   ];
   for (const [name, args, says] of wrong) {

@@ -32,7 +32,7 @@ describe('what an auditor gets', () => {
 
   it('verify ends with 0 for a run as it was written, 1 for one that was changed, 2 where there is none', async () => {
     const whole = await expectExit(0, 'verify', run, '--out', runs, '--signers', join(folder, 'signers'));
-    assert.match(whole.stdout, /: as it was signed \(112 lines\)\n {2}signed up to line 112 by drills@example\.com, key SHA256:/);
+    assert.match(whole.stdout, /: unchanged since it was signed \(112 lines\)\n {2}signed up to line 112 by drills@example\.com, key SHA256:/);
     forge();
     const { stdout } = await expectExit(1, 'verify', run, '--out', runs);
     assert.match(stdout, /CHANGED.*\n {2}line \d+ was changed or added\n {2}journal\.112\.sig does not fit/);
@@ -51,7 +51,7 @@ describe('what an auditor gets', () => {
     for (const name of ['evidence.html', 'evidence.json', 'tests.csv', 'findings.csv']) assert.ok(files.includes(name), name);
     const copy = files.find((file) => file.endsWith('journal.112.sig'))!.replace(/\/[^/]*$/, '');
     await expectExit(0, 'verify', join(out, copy), '--signers', join(folder, 'signers'));
-    assert.match((await expectExit(2, 'evidence', '--runs', runs, '--out', out)).stderr, /is there already, and evidence is never written over/);
+    assert.match((await expectExit(2, 'evidence', '--runs', runs, '--out', out)).stderr, /already exists, and evidence is never overwritten/);
   });
 
   it('has the minutes of game days, whose journals are signed at each end and verified as those of runs', async () => {
@@ -62,7 +62,7 @@ describe('what an auditor gets', () => {
     await expectExit(2, 'gameday', 'run', gameday, '--env', env, '--out', runs, '--yes');
     const day = readdirSync(runs).find((name) => name.includes('-gameday-'))!;
     const verify = (code: number, where: string) => expectExit(code, 'verify', where, '--signers', join(folder, 'signers'));
-    assert.match((await verify(0, join(runs, day))).stdout, new RegExp(`^${day}: as it was signed`));
+    assert.match((await verify(0, join(runs, day))).stdout, new RegExp(`^${day}: unchanged since it was signed`));
 
     const out = join(folder, 'evidence');
     await expectExit(0, 'evidence', '--runs', runs, '--out', out, '--signers', join(folder, 'signers'));
@@ -78,7 +78,7 @@ describe('what an auditor gets', () => {
     const { stdout } = await expectExit(0, 'evidence', '--since', '2026-12-01', '--until', '2026-12-31', '--runs', runs, '--out', join(folder, 'all'), '--no-journals');
     assert.match(stdout, /pod-kill\S* was changed after it was written: line \d+ was changed or added/);
     const mistyped = await expectExit(2, 'evidence', '--since', '2026-12-01', '--until', '2026-12-31', '--runs', runs, '--env', 'production', '--out', join(folder, 'none'));
-    assert.match(mistyped.stderr, /--env is production, and no run of this time is of it; there are runs of lab/);
+    assert.match(mistyped.stderr, /--env is production, which has no runs in this period; there are runs in lab/);
     assert.ok(!existsSync(join(folder, 'none')));
     assert.match((await expectExit(2, 'evidence', '--since', 'soon', '--runs', runs)).stderr, /--since is "soon"; give a date/);
   });

@@ -10,7 +10,7 @@ export const root = join(import.meta.dirname, '../..');
 export const main = join(root, 'cli/main.js');
 
 /** Where `watch --serve` says that its page is, and the token of its stop button. */
-export const livePage = /(?<url>http:\S+)[^]*token of the stop button: (?<token>\w+)/;
+export const livePage = /(?<url>http:\S+)[^]*token for the stop button: (?<token>\w+)/;
 
 export interface Ended {
   readonly code: number;

@@ -29,7 +29,7 @@ describe('drills that fit an etcd with one member in each zone', function () {
     const { stdout } = await expectExit(0, 'list', 'drills', '--fits', '--env', env);
     assert.match(stdout, /\nracks can run these, the least harmful first:\n\netcd-leader-paused /);
     assert.match(stdout, /\npod-kill +no Kubernetes\n/);
-    assert.match((await expectExit(2, 'list', 'faults', '--fits', '--env', env)).stderr, /^--fits is about drills/);
+    assert.match((await expectExit(2, 'list', 'faults', '--fits', '--env', env)).stderr, /^--fits only applies to drills/);
   });
 
   it('are allowed by a plan, though a zone has a single member', async () => {

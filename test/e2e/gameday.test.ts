@@ -101,7 +101,7 @@ describe('firedrill gameday', () => {
   });
 
   it('prints the JSON Schema of its file', async () => {
-    assert.equal((JSON.parse((await expectExit(0, 'schema', 'gameday')).stdout) as { title: string }).title, 'A game day of firedrill');
+    assert.equal((JSON.parse((await expectExit(0, 'schema', 'gameday')).stdout) as { title: string }).title, 'A firedrill game day');
     await expectExit(2, 'schema', 'nonsense');
   });
 

@@ -55,15 +55,15 @@ describe('firedrill gate, on the command line', () => {
     ['a budget without a unit', () => ['gate', 'suite.yaml', '--within', '90'], /--within is "90"; its unit is missing; write 90ms, 90s or 90m/],
     ['a baseline that is not there', () => ['gate', 'suite.yaml', '--baseline', 'b.json'], /the baseline b\.json can't be read: ENOENT/],
     ['a baseline of a branch where there is no repository', () => ['gate', 'suite.yaml', '--baseline', 'main'], /suite\.baseline\.json on branch main: .*not a git repository/],
-    ['changes without a suite', () => ['gate', 'etcd-member-loss', '--changed', 'HEAD~1'], /--changed goes by gate\.paths of a suite, and no suite was given/],
-    ['a range that is an option', () => ['gate', 'suite.yaml', '--changed=--output=x'], /--changed is "--output=x"; give a range of git/],
+    ['changes without a suite', () => ['gate', 'etcd-member-loss', '--changed', 'HEAD~1'], /--changed uses a suite's gate\.paths, and no suite was given/],
+    ['a range that is an option', () => ['gate', 'suite.yaml', '--changed=--output=x'], /--changed is "--output=x"; give a git range/],
     ['a JUnit file that cannot be written', () => ['gate', 'suite.yaml', '--env', 'nothing.yaml', '--junit', 'nothing.yaml/x.xml'], /--junit nothing\.yaml\/x\.xml can't be written: /],
     ['a platform that would be broken without a terminal to ask on', () => ['gate', 'suite.yaml', '--env', 'nothing.yaml'], /breaking environment nothing needs a confirmation, and there is no terminal to ask on; nothing was done\. Add --yes/],
-    ['one platform under two names', () => ['gate', file('s.yaml', 'name: s\nenvironments:\n  a: { env: nothing.yaml }\ndrills:\n  - { drill: etcd-member-loss, in: a }\n  - { drill: etcd-leader-loss, beside: [etcd-member-loss] }\n'), '--env', 'nothing.yaml', '--env', 'a=nothing.yaml', '--yes'], /are one platform, or have one lock: one drill at a time can run there/],
+    ['one platform under two names', () => ['gate', file('s.yaml', 'name: s\nenvironments:\n  a: { env: nothing.yaml }\ndrills:\n  - { drill: etcd-member-loss, in: a }\n  - { drill: etcd-leader-loss, beside: [etcd-member-loss] }\n'), '--env', 'nothing.yaml', '--env', 'a=nothing.yaml', '--yes'], /are the same platform or share a lock, so only one drill can run there at a time/],
     ['a baseline of no gate', () => ['baseline', 'update'], /there is no gate in runs; run one first/],
     ['a baseline to show that is not there', () => ['baseline', 'show'], /the baseline firedrill\.baseline\.json can't be read/],
     ['a run of a name that is none', () => ['run', 'etcd-member-loss', '--env', 'nothing.yaml', '--yes', '--id', '../x'], /--id is "\.\.\/x"; give a name such as \d{8}T\d{6}Z-etcd-member-loss-[0-9a-f]{4}/],
-    ['a check of no platform', () => ['health'], /say which platform to check, with --env or --lab/],
+    ['a check of no platform', () => ['health'], /specify the platform to check with --env or --lab/],
   ];
   for (const [what, args, says] of wrong) {
     it(`answers ${what} with one clear message and exit code 2`, async () => {
@@ -156,9 +156,9 @@ describe('firedrill gate, on the command line', () => {
       const refused = await firedrill(3, 'baseline', 'update');
       assert.match(refused.stdout, /^etcd-zone-plus-one: 1 of 2 runs did not hold$/m);
       assert.match(refused.stdout, /^etcd-zone-plus-one: 1 run that held is too few: /m);
-      assert.match(refused.stderr, /^not taken: etcd-zone-plus-one; .*--accept-regression "<why>"$/m);
+      assert.match(refused.stderr, /^not accepted: etcd-zone-plus-one; .*--accept-regression "<why>"$/m);
       assert.equal(existsSync(join(folder, 'firedrill.baseline.json')), false);
-      assert.match((await firedrill(2, 'baseline', 'update', '--accept-regression', ' ')).stderr, /say why/);
+      assert.match((await firedrill(2, 'baseline', 'update', '--accept-regression', ' ')).stderr, /give a reason/);
       await firedrill(0, 'baseline', 'update', '--accept-regression', 'the first of its kind');
       await firedrill(0, 'baseline', 'update', '--accept-regression', 'TLS between members');
       const shown = (await firedrill(0, 'baseline', 'show')).stdout;

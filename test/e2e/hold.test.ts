@@ -24,7 +24,7 @@ describe('an environment on hold', function () {
   it('has its run ended and undone, and starts none until it is released, also after a reboot', async () => {
     const run = await breaking();
     const { stdout } = await service.expect(0, 'stop', '--hold', 'incident 42');
-    assert.match(stdout, /^on hold: incident 42 .*\nthis holds this machine alone; .*lock: \{ lease: \{ namespace: firedrill \} \}\n/);
+    assert.match(stdout, /^on hold: incident 42 .*\nthe hold only applies to this machine; .*lock: \{ lease: \{ namespace: firedrill \} \}\n/);
     assert.equal(service.isDown(), false);
     assert.equal((await run.ended).code, 130);
 
@@ -53,7 +53,7 @@ describe('an environment on hold', function () {
       await shell(release);
       await service.expect(0, 'plan', 'short.json', ...env);
 
-      assert.doesNotMatch((await service.expect(0, 'stop', '--hold', 'incident 43', ...env)).stdout, /this machine alone/);
+      assert.doesNotMatch((await service.expect(0, 'stop', '--hold', 'incident 43', ...env)).stdout, /only applies to this machine/);
       assert.match((await shell('kubectl -n firedrill get lease firedrill -o yaml')).stdout, /firedrill\.dev\/hold: .*incident 43/);
       await service.expect(0, 'stop', '--release', ...env);
       await shell(hold);

@@ -79,7 +79,7 @@ schedule: [{ name: now, cron: '*/15 * * * *', drills: [{ drill: etcd-member-loss
 
   it('reaches no environment that the command line does not name: the gate says how it is named', async () => {
     const ended = await firedrill(2, 'gate', 'pr/suite.yaml', '--env', 'staging.yaml', '--yes');
-    assert.match(ended.stderr, /^pr\/suite\.yaml has drills for environment theirs, and the command line names others only: .* add: --env theirs=pr\/theirs\.yaml$/m);
+    assert.match(ended.stderr, /^pr\/suite\.yaml has drills for environment theirs, but the command line names only others, .* add: --env theirs=pr\/theirs\.yaml$/m);
     nothingHeard(ended);
     // Its name leads to what the operator says, and not to what the file says.
     const named = await firedrill(2, 'gate', 'pr/suite.yaml', '--env', 'theirs=staging.yaml', '--yes');

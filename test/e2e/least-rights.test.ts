@@ -197,7 +197,7 @@ describe('a harness with the roles that are printed, and no others', function ()
   it('gets them by the command that plan shows, typed by an administrator', async () => {
     const env = join(folder, 'staging.yaml');
     const { stderr } = await expectExit(2, 'plan', 'pod-kill', '--env', env);
-    const [, command] = /^all that it needs, for whoever grants it: (.+)$/m.exec(stderr) ?? [];
+    const [, command] = /^to grant everything it needs: (.+)$/m.exec(stderr) ?? [];
     assert.equal(command, `firedrill permissions pod-kill --env ${env} | kubectl auth reconcile -f -`);
     const shell = spawn('bash', ['-c', `set -o pipefail; firedrill() { "${process.execPath}" "${main}" "$@"; }; ${command}`], { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, KUBECONFIG: cluster.api.kubeconfig } });
     expectEnded(0, [command], await collect(shell).ended);

@@ -30,8 +30,8 @@ describe('an etcd of three plain processes', function () {
     assert.match(stdout, /^found {4}etcd cluster [0-9a-f]+ of 3 members: /);
     const file = readFileSync(join(cwd, 'environments/default.yaml'), 'utf8');
     for (const endpoint of etcd.endpoints) assert.ok(file.includes(endpoint));
-    await assert.rejects(expect(0, 'init', '--etcd', etcd.endpoints[0]!), /is there already, and can be used as it is: firedrill list drills --fits shows/);
-    await assert.rejects(expect(0, 'init', '--aws', 'environments/default.yaml'), /environments\/default\.yaml is there already/, 'a file is not taken for a profile');
+    await assert.rejects(expect(0, 'init', '--etcd', etcd.endpoints[0]!), /already exists and can be used as it is: firedrill list drills --fits shows/);
+    await assert.rejects(expect(0, 'init', '--aws', 'environments/default.yaml'), /environments\/default\.yaml already exists/, 'a file is not taken for a profile');
   });
 
   it('is planned for and broken without naming it again, and its leader is back in a report', async () => {
@@ -104,7 +104,7 @@ describe('an etcd of three plain processes', function () {
     try {
       assert.match((await expect(0, 'status')).stdout, /^broken now {5}fault pause of run \S+, which is under way: .*etcd m\d/m);
       const { stdout } = expectEnded(0, ['status'], await startFiredrill(['status'], { cwd: elsewhere }).ended);
-      assert.match(stdout, /^broken now {5}nothing that is known\nelsewhere {6}(?:.*\n)*?.*run \S+-etcd-leader-paused-\S+ in my-etcd is under way; its records are in /m);
+      assert.match(stdout, /^broken now {5}nothing known\nelsewhere {6}(?:.*\n)*?.*run \S+-etcd-leader-paused-\S+ in my-etcd is under way; its records are in /m);
       running.child.kill('SIGKILL');
       await running.ended;
       assert.match((await expect(0, 'history')).stdout, /etcd-leader-paused +my-etcd +\? inconclusive/);

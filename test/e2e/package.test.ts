@@ -129,7 +129,7 @@ describe('the built package', function () {
     it('reads a game day, and says what is wrong without a stack', () => {
       const { status, stderr } = inImage('gameday', 'schedule', join(root, 'deploy/kubernetes/config/gameday.yaml'));
       assert.equal(status, 2, stderr);
-      assert.match(stderr, /say where the state of the schedule is kept, with --state/);
+      assert.match(stderr, /specify where to keep the schedule's state with --state/);
     });
   });
 });

@@ -35,7 +35,7 @@ describe('past runs on the command line', () => {
     const { stdout } = await expectExit(0, 'compare', one, other, '--out', runs, '--format', 'markdown');
     assert.match(stdout, /too few runs: 5 more on each side/);
     const { stderr } = await expectExit(2, 'compare', one, third, '--out', runs);
-    assert.match(stderr, /these have no drill in common, but node-loss and etcd-leader-loss: compare runs of the same drill/);
+    assert.match(stderr, /these have no drill in common \(node-loss and etcd-leader-loss\): compare runs of the same drill/);
     const trend = await expectExit(0, 'trend', 'node-loss', '--out', runs);
     assert.match(trend.stdout, /^2026-11-27 07:10 +✓ +█/m);
   });

@@ -54,7 +54,7 @@ describe('the record of runs', function () {
   });
 
   it('shows a last run that was cut, by the receipt of this machine, of a webhook or of a chat', async () => {
-    assert.match(await elsewhere(0, 'verify', second, '--against', 'webhook.log'), /it fits the receipt in webhook\.log/);
+    assert.match(await elsewhere(0, 'verify', second, '--against', 'webhook.log'), /it matches the receipt in webhook\.log/);
     cut(second);
     assert.match((await service.expect(1, 'verify', second)).stdout, /it has 5 lines, and the receipt that this machine has kept is for \d+: it was cut/);
     assert.match(await elsewhere(1, 'verify', '--against', 'chat.log'), new RegExp(`^2 records in runs: 1 changed\\n${second}: CHANGED`));
@@ -77,9 +77,9 @@ describe('the record of runs', function () {
   it('names a run that is not there, and accuses nobody', async () => {
     writeFileSync(at('receipts.txt'), await elsewhere(0, 'verify', '--receipts'));
     rmSync(at('runs', first), { recursive: true });
-    assert.match(await elsewhere(0, 'verify', second), new RegExp(`note: the run before it, ${first}, is not here`));
-    assert.match(await elsewhere(4, 'verify', '--against', 'receipts.txt'), new RegExp(`0 changed; 1 more not here\\n${first}: it is not here`));
-    assert.match(await elsewhere(0, 'evidence', '--out', 'evidence'), new RegExp(`^1 test, .*\\n${first} is left out: it is not here`));
+    assert.match(await elsewhere(0, 'verify', second), new RegExp(`note: the run before it, ${first}, is missing`));
+    assert.match(await elsewhere(4, 'verify', '--against', 'receipts.txt'), new RegExp(`0 changed; 1 more missing\\n${first}: it is missing`));
+    assert.match(await elsewhere(0, 'evidence', '--out', 'evidence'), new RegExp(`^1 test, .*\\n${first} is left out: it is missing`));
   });
 
   it('counts a copied run once, and neither writes nor copies where a link leads', async () => {

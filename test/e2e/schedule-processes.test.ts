@@ -45,7 +45,7 @@ describe('a scheduler, as a process', function () {
     await one.says(/slot often@/);
     const second = await start().ended;
     assert.equal(second.code, 3);
-    assert.match(second.stderr, /^refused: another scheduler works with the state in \S+ \(process \d+ on \S+, since \S+\); end that one first \(SIGTERM\), or give another --state$/m);
+    assert.match(second.stderr, /^refused: another scheduler is using the state in \S+ \(process \d+ on \S+, since \S+\); stop it first \(SIGTERM\), or give another --state$/m);
     one.child.kill('SIGTERM');
     await one.ended;
   });

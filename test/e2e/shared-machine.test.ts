@@ -43,7 +43,7 @@ describe('on a machine that others use as well', () => {
 
   it("another user's lock is told of, and neither its process nor its journal is touched", async () => {
     handOver(writeLock());
-    for (const [command, says] of [['stop', /^nothing runs/], ['locks', /^no environment is locked$/m]] as const) {
+    for (const [command, says] of [['stop', /^nothing is running/], ['locks', /^no environment is locked$/m]] as const) {
       const { stdout, stderr } = await firedrill(0, command);
       assert.match(stdout, says);
       assert.match(stderr, notBelieved);
@@ -70,7 +70,7 @@ describe('on a machine that others use as well', () => {
     for (const args of [[], ['run-1'], ['--env', 'staging.yaml']]) {
       const { stderr } = await firedrill(2, 'recover', ...args);
       assert.match(stderr, notBelieved);
-      assert.match(stderr, /could lead anywhere; if you trust it, name it and its platform: firedrill recover \S+run-1 --env <file>/);
+      assert.match(stderr, /could point anywhere; if you trust it, name it and its platform: firedrill recover \S+run-1 --env <file>/);
     }
   });
 

@@ -56,6 +56,6 @@ recovery: { timeout: 3m, stableFor: 100ms }
   it('is signed to its last line', async () => {
     await expectExit(0, ...runWith('key'));
     const { stdout } = await expectExit(0, 'verify', '20261123T100000Z-signed-7f3a', '--out', runs.path, '--signers', join(runs.drills(), 'signers'));
-    assert.match(stdout, /^20261123T100000Z-signed-7f3a: as it was signed/);
+    assert.match(stdout, /^20261123T100000Z-signed-7f3a: unchanged since it was signed/);
   });
 });

@@ -39,10 +39,10 @@ describe('firedrill status and gameday schedule, by the command line', function 
     await state.append({ type: 'started', pid: 1, host: 'h', entries: [{ name: 'weekly', cron: '30 10 * * tue', timeZone: 'Asia/Tokyo', jitterMs: 0, lateMs: 60_000, since: new Date().toISOString() }] });
     await state.close();
     const { stdout } = await expectExit(0, 'status', '--out', at('runs'), '--state', at('state'));
-    assert.match(stdout, /^scheduler {6}none is at work$/m);
+    assert.match(stdout, /^scheduler {6}not running$/m);
     assert.match(stdout, /^next slots {5}weekly: \d{4}-\d\d-\d\d 10:30 Asia\/Tokyo \(\d{4}-\d\d-\d\dT01:30:00\.000Z\)$/m);
     assert.match(stdout, /^last verdicts {2}\? drill: inconclusive, exit code 4, .*, run 20260702T080000Z-drill-aaaa$/m);
-    assert.match(stdout, /^broken now {5}nothing that is known$/m);
+    assert.match(stdout, /^broken now {5}nothing known$/m);
     const json = JSON.parse((await expectExit(0, 'status', '--out', at('runs'), '--state', at('state'), '--json')).stdout) as { schedule: { next: object[] }; broken: object[]; last: { exitCode: number }[] };
     assert.deepEqual([json.schedule.next.length, json.broken, json.last[0]!.exitCode], [1, [], 4]);
   });
@@ -65,7 +65,7 @@ describe('firedrill status and gameday schedule, by the command line', function 
     const one = startFiredrill(['gameday', 'schedule', files('0 0 29 2 *'), '--state', at('state'), '--out', at('runs')]);
     for (;;) {
       const status = await expectExit(0, 'status', '--state', at('state'), '--out', at('runs'));
-      if (/^scheduler {6}at work: process \d+ on \S+, since /m.test(status.stdout) && /02-29 00:00 Europe\/London/.test(status.stdout)) break;
+      if (/^scheduler {6}running: process \d+ on \S+, since /m.test(status.stdout) && /02-29 00:00 Europe\/London/.test(status.stdout)) break;
     }
     one.child.kill('SIGTERM');
     assert.equal((await one.ended).code, 0);
@@ -73,7 +73,7 @@ describe('firedrill status and gameday schedule, by the command line', function 
   });
 
   const wrong: [string, string[], RegExp][] = [
-    ['without a state', [], /say where the state of the schedule is kept, with --state/],
+    ['without a state', [], /specify where to keep the schedule's state with --state/],
     ['with an expression that is none', ['--state', 'x'], /gameday\.yaml:5:\d+ schedule\[0\]\.cron is "61 \* \* \* \*"; .*Invalid value for minute: 61/],
   ];
   for (const [name, more, says] of wrong) {
@@ -89,7 +89,7 @@ describe('firedrill status and gameday schedule, by the command line', function 
       const emit = (...more: string[]) => startFiredrill(['gameday', 'schedule', 'gameday.yaml', '--emit', target, ...more], { cwd: folder }).ended;
       if (from[0]) assert.match((await emit()).stderr, new RegExp(`^say .* ${from[0]} `), 'firedrill has no public name to fetch it by');
       const { stdout } = await emit(...from);
-      assert.match(stdout, new RegExp(`^written to weekly-${target}; look through it, then`));
+      assert.match(stdout, new RegExp(`^written to weekly-${target}; review it, then`));
     });
   }
 });

@@ -79,7 +79,7 @@ describe('firedrill watch --serve in a real browser', function () {
     assert.deepEqual(complaints, []);
     await page.getByLabel('token from the terminal').fill('not-the-token');
     await page.getByRole('button', { name: 'Stop and undo' }).click();
-    const refused = page.getByText('not asked: that is not the token');
+    const refused = page.getByText('not stopped: wrong token');
     await refused.waitFor();
     // It stays there while the page is sent its news: the first is what there was, the second has come since.
     await page.evaluate("new Promise((resolve) => { let heard = 0; const news = new EventSource('/events'); news.addEventListener('now', () => { if (++heard === 2) { news.close(); resolve(); } }); })");

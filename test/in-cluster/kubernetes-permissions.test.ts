@@ -79,7 +79,7 @@ describe('what a harness may do in a cluster, in the lab', () => {
     assert.match(stderr, /^refused: a permission is missing: Kubernetes: may not delete pods in namespace shop; grant it, see firedrill permissions$/m);
     assert.equal(await cluster.kubectl('-n', 'shop', 'get', 'pods', '-o', 'name'), before);
     const plan = await expectExit(3, 'plan', 'pod-kill', '--env', env);
-    assert.ok(plan.stderr.includes(`whoever grants it: firedrill permissions pod-kill --env ${env}`), plan.stderr);
+    assert.ok(plan.stderr.includes(`to grant everything it needs: firedrill permissions pod-kill --env ${env}`), plan.stderr);
   });
 
   it('a right that is removed once the drill has begun breaks nothing either, and the run says which', async () => {

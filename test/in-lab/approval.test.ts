@@ -90,7 +90,7 @@ describe('a plan that was approved, in the lab', () => {
     writeFileSync(env, `${readFileSync(await labEnvironmentFile(lab), 'utf8')}\nrequireApproval: ${rule}\n`);
     return env;
   };
-  /** Types what somebody was told that a second person types. */
+  /** Types what somebody was told that a second person must run. */
   const secondTypes = async (shown: string): Promise<void> => {
     const words = /firedrill (approve [^\r\n;]+)/.exec(shown)![1]!.split(' ');
     expectEnded(0, words, await startFiredrill([...words, '--yes'], { env: { ...process.env, [userMarker]: 'second' } }).ended);
@@ -124,14 +124,14 @@ describe('a plan that was approved, in the lab', () => {
     const state = join(runs.drills(), 'state');
     const unattended = (env: string): string[][] => [['gate', drill, '--yes'], ['gameday', 'run', file, '--yes'], ['gameday', 'schedule', file, '--once', '--state', state]].map((words) => [...words, '--env', env, '--out', runs.path]);
     for (const words of unattended(await strict('true'))) {
-      assert.match((await expectExit(3, ...words)).stderr, /^refused: environment \S+ accepts approvals of plans only, .* requireApproval\.drillDays, /m);
+      assert.match((await expectExit(3, ...words)).stderr, /^refused: environment \S+ accepts approvals of plans only, .* requireApproval\.drillDays to accept /m);
     }
     const env = await strict('{ drillDays: 30, folder: approvals }');
     let told = '';
     for (const words of unattended(env)) {
       const { stdout, stderr } = await expectExit(3, ...words);
       told = stdout + stderr;
-      assert.match(told, /nobody has approved drill quick; a second person types: firedrill approve /);
+      assert.match(told, /nobody has approved drill quick; a second person must run: firedrill approve /);
     }
     assert.ok(runs.isEmpty(), 'nothing was begun');
 

@@ -122,9 +122,9 @@ describe("a lab's life", () => {
     runs.remove();
   });
 
-  it('in the foreground, Ctrl-C ends it and leaves nothing', async () => {
+  it('in the foreground, Ctrl-C stops it and leaves nothing', async () => {
     const running = startFiredrill(['lab', 'up', '--lab', first, '--foreground']);
-    await running.says(/Ctrl-C ends it/);
+    await running.says(/Ctrl-C stops it/);
     const traces = tracesOfLab(first);
     const endedAt = ticks();
     running.child.kill('SIGINT');
@@ -186,7 +186,7 @@ describe("a lab's life", () => {
       const traces = tracesOf(pid);
       assert.equal(traces.networks, 10);
       assert.match((await user.run('lab', 'exec', '--lab', first, '--', 'etcdctl', 'put', 'a', 'b')).stdout, /OK/);
-      assert.match((await user.run('lab', 'status', '--lab', first)).stdout, /9 of 9 members of etcd are healthy/);
+      assert.match((await user.run('lab', 'status', '--lab', first)).stdout, /9 of 9 etcd members are healthy/);
       const downAt = ticks();
       await user.run('lab', 'down', '--lab', first);
       await assertNothingLeft(traces, downAt);

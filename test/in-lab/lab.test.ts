@@ -50,7 +50,7 @@ describe('the lab', () => {
     for (const zone of ['eu-west-1a', 'eu-west-1b', 'eu-west-1c']) {
       assert.equal(members.filter((each) => each.zone === zone && each.healthy).length, 3, zone);
     }
-    assert.match((await expectExit(0, 'lab', 'status', '--lab', lab)).stdout, /is healthy \(timing fast\): 9 of 9 members of etcd are healthy/);
+    assert.match((await expectExit(0, 'lab', 'status', '--lab', lab)).stdout, /is healthy \(timing fast\): 9 of 9 etcd members are healthy/);
   });
 
   it('is there for etcdctl and aws as they come', async () => {

@@ -28,7 +28,7 @@ describe('firedrill stop and firedrill locks, in the lab', () => {
     const watching = startFiredrill(['watch', '--out', runs.path]);
     await watching.says(/fault alone: injected/);
     const { stdout } = await expectExit(0, 'stop', '--lab', lab);
-    assert.match(stdout, /^asked run \S+ \(process \d+ on \S+\) to end and to undo\nundone: fault alone: .*\nrun \S+ has ended \(interrupted: .*\); its report is in .*\n$/);
+    assert.match(stdout, /^asked run \S+ \(process \d+ on \S+\) to stop and undo its faults\nundone: fault alone: .*\nrun \S+ has ended \(interrupted: .*\); its report is in .*\n$/);
     assert.equal((await run.ended).code, 130);
     const watched = await watching.ended;
     assert.equal(watched.code, 0, 'who watches is told, and is not to blame');
@@ -36,7 +36,7 @@ describe('firedrill stop and firedrill locks, in the lab', () => {
     assert.equal(runs.report().verdict.exitCode, 130);
     assert.match(runs.report().verdict.headline, /firedrill stop, by \S+@/);
     await expectAccount(lab, before);
-    assert.match((await expectExit(0, 'stop', '--lab', lab)).stdout, /^nothing runs: nobody holds lock .*\.lock; /);
+    assert.match((await expectExit(0, 'stop', '--lab', lab)).stdout, /^nothing is running: nobody holds lock .*\.lock; /);
   });
 
   it('have a page for the wall, which follows the run and has a button for it', async () => {
@@ -82,7 +82,7 @@ describe('firedrill stop and firedrill locks, in the lab', () => {
     const drill = writeSmallDrill(runs, { faults: [isolate] });
     const { stderr } = await expectExit(3, 'run', drill, '--lab', lab, '--out', runs.path);
     assert.match(stderr, /^refused: run \S+ died holding the lock of environment lab-\S+ \(lock .*\), which expires at .*; undo what it may have left: firedrill recover /);
-    assert.match((await expectExit(0, 'locks', '--lab', lab)).stdout, /died; the lock ends at /);
+    assert.match((await expectExit(0, 'locks', '--lab', lab)).stdout, /died; the lock expires at /);
     await expectExit(2, 'locks', '--lab', lab, '--break', 'another-run');
     assert.match((await expectExit(0, 'stop', '--lab', lab)).stdout, /had died\nundone: fault alone: /);
     await expectAccount(lab, before);

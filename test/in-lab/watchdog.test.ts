@@ -71,7 +71,7 @@ describe('the watchdog, in the lab', () => {
     await run.ended;
     assert.equal(run.child.signalCode, 'SIGKILL');
     await expectAccount(lab, before);
-    assert.match(readFileSync(join(runs.newest(), 'watchdog.log'), 'utf8'), /has said nothing for [\d.]+ s, and a fault is overdue: it is ended/);
+    assert.match(readFileSync(join(runs.newest(), 'watchdog.log'), 'utf8'), /has been silent for [\d.]+ s, and a fault is overdue: killing it/);
   });
 
   it('goes on when the run itself could not undo, until all is put back', async () => {

@@ -132,7 +132,7 @@ describe('a stored run of the released version', () => {
   it('is called unsigned, and never wrong', async () => {
     for (const run of runs) {
       const { stdout } = await expectExit(0, 'verify', join(folder, run));
-      assert.match(stdout, /: unsigned, and without hashes: nothing can be told/);
+      assert.match(stdout, /: no signature and no hashes: it can't be verified/);
     }
   });
 

@@ -105,7 +105,7 @@ describe('an approval that a run is given', () => {
 
   const refused: [what: string, text: () => Promise<string>, rule: () => unknown, says: RegExp, hours?: number][] = [
     ['that nobody has signed, where a signature is demanded', async () => approvalText(words), () => ({ signers }), /^the approval by second@ops-2 is not signed, but environment staging requires a signature/],
-    ['that was changed after it was signed', async () => (await signed()).replace('staging', 'production'), () => ({ signers }), /can't be trusted: its signature is not one of this text/],
+    ['that was changed after it was signed', async () => (await signed()).replace('staging', 'production'), () => ({ signers }), /can't be trusted: its signature does not match its text/],
     ['by a key that is not allowed', async () => signed(makeKey(join(folder, 'elsewhere'), 'third')), () => ({ signers }), /can't be trusted: .*signers doesn't allow key SHA256:/],
     ['by a key that is allowed for git alone', async () => signed(), () => ({ signers: allowSigners(join(folder, 'git'), `second@example.com namespaces="git" ${second.publicKey}`) }), /can't be trusted: .*git doesn't allow key SHA256:/],
     ['by a key whose time is over', async () => signed(), () => ({ signers: allowSigners(join(folder, 'old'), `second@example.com valid-before="20200101" ${second.publicKey}`) }), /can't be trusted: .*old doesn't allow key SHA256:/],
@@ -148,7 +148,7 @@ describe('an approval that a run is given', () => {
 
     it('needs a key that may approve, and not one that may sign journals', async () => {
       const { file: own } = makeKey(join(folder, 'elsewhere'), 'journals');
-      assert.match(await said(await signWithSsh(text, second.file), own), /it is signed as journals are/);
+      assert.match(await said(await signWithSsh(text, second.file), own), /it is signed for journals/);
       const signature = await signWithSsh(text, second.file, { namespace });
       assert.match(await said(signature, own), /an approver's line there has namespaces="firedrill-approval"$/);
       allowSigners(signers, `second@example.com namespaces="${namespace}" ${second.publicKey}`);
@@ -170,7 +170,7 @@ describe('an approval that a run is given', () => {
   it('is bad input when the file is something else, or no plan is named', async () => {
     const environment = sampleEnvironment({ requireApproval: true });
     for (const text of ['', 'approves: x', `${approvalText(words)}by: somebody\n`, readFileSync(`${second.file}.pub`, 'utf8')]) {
-      await assert.rejects(givenApproval({ plan, approval: write(text), out: folder }, environment, scenario), /is not an approval; give the file that firedrill approve has written/);
+      await assert.rejects(givenApproval({ plan, approval: write(text), out: folder }, environment, scenario), /is not an approval; give the file that firedrill approve wrote/);
     }
     await assert.rejects(givenApproval({ approval: write(approvalText(words)), out: folder }, environment, scenario), /approves one plan; add --plan 7-0123456789abcdef/);
     await assert.rejects(givenApproval({ plan, approval: join(folder, 'nothing'), out: folder }, environment, scenario), /nothing can't be read: ENOENT/);

@@ -68,7 +68,7 @@ describe('the drill around a command', () => {
   });
 
   it('says what is wrong with what was asked for', () => {
-    assert.throws(() => of({}), /names nothing that could be watched.*--probe 'http/);
+    assert.throws(() => of({}), /has nothing to watch.*--probe 'http/);
     assert.throws(() => of({ etcd }, { probes: ['http'] }), /--probe is "http"; give 'http <url>'/);
     assert.throws(() => of({ etcd }, { probes: ['etcd-rite'] }), /did you mean etcd-write/);
     assert.throws(() => of({ etcd }, { objectives: ['longestOutage 5s'] }), /longestOutage 5s is not known here/);

@@ -163,7 +163,7 @@ describe('a schedule for systemd', () => {
     const timer = unit('firedrill-weekly-leader.timer');
     assert.deepEqual(timer.get('Timer.OnCalendar'), ['Tue *-*-* 10:30:00 Europe/London']);
     assert.deepEqual([timer.get('Timer.Persistent'), timer.get('Timer.AccuracySec'), timer.get('Timer.Unit')], [['false'], ['1s'], ['firedrill-weekly.service']]);
-    assert.match(textOf(files, 'firedrill-weekly-leader.timer'), /^# What was due while this machine was off is not made up for/m);
+    assert.match(textOf(files, 'firedrill-weekly-leader.timer'), /^# Slots that were due while this machine was off are not caught up/m);
   });
 
   it('brings all files and says where they go', () => {
@@ -219,7 +219,7 @@ describe('a schedule for GitHub', () => {
   });
 
   it('refuses a day of the month that is another one in UTC', () => {
-    assert.throws(() => utcCrons('30 2 1 * *', 'Asia/Kolkata', fromMs), /"30 2 1 \* \*" in Asia\/Kolkata is on another day in UTC/);
+    assert.throws(() => utcCrons('30 2 1 * *', 'Asia/Kolkata', fromMs), /"30 2 1 \* \*" in Asia\/Kolkata falls on another day in UTC/);
   });
 
   it('starts at every slot of the zone, whatever the expression and the time of the year', () => {

@@ -140,20 +140,20 @@ spec:
       assert.deepEqual(hits({ selectors: { pods: [{ namespace: 'data', names: 'db-0, db-1' }] } }), { namespace: 'data', names: ['db-0', 'db-1'] });
       assert.match(String(hits(of({ kind: 'rollout', namespace: 'shop', names: 'web' }))), /of the kind rollout/);
       assert.match(String(hits(of({ kind: 'deployment', namespace: 'shop', names: 'a,b' }))), /one workload/);
-      assert.match(String(hits({})), /says no application/);
+      assert.match(String(hits({})), /names no application/);
     });
 
     it('has Chaos Mesh do to packets what Litmus did, and says that it needs it', () => {
       const { drills, remarks } = engine({ appinfo, experiments: [experiment('pod-network-latency', { NETWORK_LATENCY: '300', DESTINATION_HOSTS: 'db.example.com' })] });
       const { kind, chaos, spec, for: lasts } = drills[0]!.faults[0]!;
       assert.deepEqual([kind, chaos, lasts, spec], ['chaos-mesh', 'NetworkChaos', 60_000, { action: 'delay', delay: { latency: '300ms', jitter: '0ms' }, direction: 'to', externalTargets: ['db.example.com'] }]);
-      assert.match(remarks.join(), /has to be in the cluster/);
+      assert.match(remarks.join(), /must be installed in the cluster/);
     });
 
     it('says of each experiment that it can\'t do why that is', () => {
       const why = (name: string, given?: Readonly<Record<string, string>>): unknown => only(engine({ appinfo, experiments: [experiment(name, given)] }));
       assert.match(String(why('pod-http-latency')), /through Chaos Mesh/);
-      assert.match(String(why('node-cpu-hog')), /not by the names of nodes/);
+      assert.match(String(why('node-cpu-hog')), /not to nodes by name/);
       assert.match(String(why('rds-instance-stop')), /no fault like rds-instance-stop/);
       assert.match(String(why('node-drain')), /a node that one of its pods is on/);
       assert.match(String(why('pod-delete', { SEQUENCE: 'serial', PODS_AFFECTED_PERC: '100' })), /one after another/);
@@ -198,15 +198,15 @@ spec:
       });
       const http = { target: 'Response', port: 80, abort: true };
       assert.deepEqual(only(chaos('HTTPChaos', { ...http, mode: 'all', duration: '10s', selector: { pods: { bank: ['a', 'b'] }, namespaces: ['x'] } })), { kind: 'chaos-mesh', chaos: 'HTTPChaos', for: 10_000, spec: http, select: { namespace: 'bank', names: ['a', 'b'] } });
-      assert.match(String(only(chaos('PhysicalMachineChaos', { action: 'network-delay', mode: 'all' }))), /machines by itself/);
+      assert.match(String(only(chaos('PhysicalMachineChaos', { action: 'network-delay', mode: 'all' }))), /its own faults for machines/);
     });
 
     it('leaves out a fault that would hit others, as its selection can be said in part only', () => {
       const kill = (selector: object, mode = 'one'): Imported => chaos('PodChaos', { action: 'pod-kill', mode, value: '50', selector });
       for (const selector of [{ labelSelectors: { app: 'web' }, expressionSelectors: [{ key: 'tier', operator: 'NotIn', values: ['db'] }] }, { namespaces: ['a', 'b'] }, { fieldSelectors: { 'metadata.name': 'web-1' } }]) {
-        assert.match(String(only(kill(selector))), /would hit others|in one namespace/);
+        assert.match(String(only(kill(selector))), /would hit other targets|in one namespace/);
       }
-      assert.match(String(only(kill({}, 'random-max-percent'))), /left to chance/);
+      assert.match(String(only(kill({}, 'random-max-percent'))), /a random number of pods/);
       assert.equal(kill({ labelSelectors: { app: 'web' } }).drills.length, 1);
     });
   });
@@ -253,7 +253,7 @@ spec:
       assert.match(String(action('aws:network:disrupt-connectivity', { scope: 's3' }, subnets)), /from something else/);
       const launches = 'aws:ec2:asg-insufficient-instance-capacity-error';
       assert.deepEqual(action(launches, { availabilityZoneIdentifiers: 'eu-west-1b', percentage: '100' }, { resourceTags: { tier: 'web' } }), { kind: 'asg-launch-failure', for: 300_000, select: { tags: { tier: 'web' }, zone: 'eu-west-1b' } });
-      assert.match(String(action(launches, { percentage: '50' }, { resourceTags: { tier: 'web' } })), /a part of them/);
+      assert.match(String(action(launches, { percentage: '50' }, { resourceTags: { tier: 'web' } })), /fails only some/);
       assert.match(String(action('aws:ec2:stop-instances', {}, { resourceTags: { a: 'b' }, filters: [{ path: 'VpcId', values: ['vpc-1'] }] })), /by VpcId/);
       assert.match(String(action('aws:rds:failover-db-cluster', {}, {})), /no fault like aws:rds/);
       assert.match(String(action('aws:eks:pod-network-latency', {}, {})), /through Chaos Mesh/);
