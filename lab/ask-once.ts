@@ -20,10 +20,10 @@ export interface Answer {
 const headEnd = '\r\n\r\n';
 
 /**
- * One HTTP request over a connection of its own: one that was kept may belong to a machine that is gone. In HTTP/1.0, where an answer
- * ends with its length or its connection: etcd leaves some open. Node's own client takes longer to load than Node itself, and nine machines boot at the same time.
+ * One HTTP request on its own connection: a kept-alive one may belong to a machine that is gone. Uses HTTP/1.0, where a response
+ * ends at its length or when the connection closes: etcd leaves some open. Node's own client takes longer to load than Node itself, and nine machines boot at once.
  *
- * @throws when there is no whole answer, or none in time; the connection's own error
+ * @throws when there is no complete response, or none in time; the connection's own error
  */
 export function askOnce({ host, port = 80, method, path, headers = {}, body = '', withinMs }: Question): Promise<Answer> {
   const { promise, resolve, reject } = Promise.withResolvers<Answer>();
@@ -49,7 +49,7 @@ export function askOnce({ host, port = 80, method, path, headers = {}, body = ''
   return promise;
 }
 
-/** Undefined when it isn't whole. */
+/** Undefined when it is incomplete. */
 function answerIn(bytes: Buffer, connection: 'open' | 'closed'): Answer | undefined {
   const end = bytes.indexOf(headEnd);
   const head = bytes.toString('latin1', 0, Math.max(0, end));

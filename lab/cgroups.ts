@@ -17,7 +17,7 @@ export function cgroupTrees(mounts: string = readProc('/proc/self/mounts') ?? ''
   return { memory: version1('memory'), cpu: version1('cpu'), unified: all.find(([, , type]) => type === 'cgroup2')?.[1] };
 }
 
-/** The name of a lab's folder in these trees. It tells whose it is, as it outlives a lab that is killed. */
+/** The name of a lab's folder in these trees. It identifies its owner, as it outlives a lab that is killed. */
 export const cgroupName = (lab: string, { pid, startTime }: ProcessRef): string => `firedrill-${lab}-${pid}-${startTime}`;
 
 function ownerOf(name: string): ProcessRef | undefined {
@@ -25,7 +25,7 @@ function ownerOf(name: string): ProcessRef | undefined {
   return pid === undefined ? undefined : { pid: Number(pid), startTime: Number(startTime) };
 }
 
-/** Removes what labs that have ended left there. What isn't ours to remove stays. */
+/** Removes what dead labs left there, except what we aren't allowed to remove. */
 export function sweepCgroups({ memory, cpu, unified }: CgroupTrees = cgroupTrees()): void {
   for (const tree of [memory, cpu, unified]) {
     for (const name of tree === undefined ? [] : foldersIn(tree)) {

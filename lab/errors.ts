@@ -13,11 +13,11 @@ export type LabErrorCode =
   | 'start-failed'
   | 'interrupted';
 
-/** A failure that was foreseen. The message says what was wrong and what to do; it is meant to be printed as it is. */
+/** An expected failure. The message says what was wrong and what to do; it is meant to be printed as it is. */
 export class LabError extends Error {
   override readonly name = 'LabError';
   readonly code: LabErrorCode;
-  /** What the command line ends with: 2 when there is no lab to work with, 130 when the user interrupted. */
+  /** The exit code: 2 when there is no lab to work with, 130 when the user interrupted. */
   readonly exitCode: number;
   constructor(code: LabErrorCode, message: string, options?: ErrorOptions) {
     super(message, options);

@@ -3,13 +3,13 @@ import { clientPort, etcdRoot } from './names.ts';
 
 const answerWithinMs = 1_500;
 
-/** What members of an etcd that wants a login have given, by where they are asked. */
+/** Auth tokens from the members of an etcd that requires a login, by address. */
 const tokens = new Map<string, string>();
 
 /**
- * One question over etcd's JSON gateway, with a login where etcd wants one; a client library would cost a quarter of a second at start.
+ * One request to etcd's JSON gateway, with a login if etcd requires one; a client library would cost a quarter of a second at start.
  *
- * @throws when there is no answer, or it says no
+ * @throws when there is no response, or an error response
  */
 export async function askEtcd(host: string, method: 'GET' | 'POST', path: string, asked: object = {}, port = clientPort): Promise<unknown> {
   const question = { host, port, method, path, withinMs: answerWithinMs, body: method === 'POST' ? JSON.stringify(asked) : '' };
@@ -19,7 +19,7 @@ export async function askEtcd(host: string, method: 'GET' | 'POST', path: string
   try {
     answer = await ask();
   } catch (error) {
-    // A cluster that was made anew never answers a token of the one before.
+    // A rebuilt cluster never answers a request with its predecessor's token.
     tokens.delete(member);
     throw error;
   }
@@ -42,7 +42,7 @@ function wantsLogin({ status, text }: Answer): boolean {
   return status >= 400 && /user name is empty|invalid auth token|revision .* is old/.test(text);
 }
 
-/** Has the cluster want a login from now on; where it does already, nothing changes. */
+/** Makes the cluster require a login from now on; does nothing if it already does. */
 export async function enableAuth(host: string, port = clientPort): Promise<void> {
   const { name, password } = etcdRoot;
   const steps: readonly (readonly [path: string, asked: object])[] = [['user/add', { name, password }], ['role/add', { name }], ['user/grant', { user: name, role: name }], ['enable', {}]];

@@ -1,7 +1,7 @@
 import { askEtcd } from './etcd-gateway.ts';
 import { members, peerPort, type Member } from './names.ts';
 
-/** What one member of etcd said of itself. */
+/** What one member of etcd reported about itself. */
 export interface MemberHealth {
   readonly member: Member;
   readonly address: string | undefined;
@@ -15,7 +15,7 @@ export interface MemberHealth {
   readonly leaderId: string | undefined;
   /** Such as `3.4.23`. */
   readonly version: string | undefined;
-  /** The whole cluster has one: then no member says that it is healthy. */
+  /** The whole cluster has one: no member reports healthy then. */
   readonly hasAlarm?: true;
 }
 
@@ -44,15 +44,15 @@ async function memberHealth(member: Member, address: string | undefined): Promis
     const status = (await askEtcd(address, 'POST', '/v3/maintenance/status')) as Status;
     const leaderId = status.leader === undefined || status.leader === '0' ? undefined : status.leader;
     const answer = { ...nothing, clusterId: status.header?.cluster_id, memberId: status.header?.member_id, leaderId, version: status.version, ...(status.errors?.some((text) => text.includes('alarm:')) ? { hasAlarm: true as const } : {}) };
-    if (leaderId === undefined) return { ...answer, trouble: 'knows no leader' };
+    if (leaderId === undefined) return { ...answer, trouble: 'has no leader' };
     const health = (await askEtcd(address, 'GET', '/health')) as { health?: string };
-    return health.health === 'true' ? { ...answer, healthy: true, trouble: undefined } : { ...answer, trouble: 'says it is not healthy' };
+    return health.health === 'true' ? { ...answer, healthy: true, trouble: undefined } : { ...answer, trouble: 'reports that it is not healthy' };
   } catch (error) {
     return { ...nothing, trouble: error instanceof Error ? error.message : String(error) };
   }
 }
 
-/** Ends the alarms that a drill has left in force. @throws when that can't be done now */
+/** Disarms the alarms that a drill left active. @throws when that can't be done now */
 export async function endAlarms({ members: all }: ClusterHealth): Promise<void> {
   const address = all.find(({ hasAlarm }) => hasAlarm)?.address;
   if (address === undefined) return;
@@ -61,7 +61,7 @@ export async function endAlarms({ members: all }: ClusterHealth): Promise<void> 
   for (const one of alarms) await alarm({ ...one, action: 'DEACTIVATE' });
 }
 
-/** Whether other members would hear from the one at this address which cluster it is in. */
+/** Whether the member at this address would tell its peers which cluster it is in. */
 export async function answersPeers(address: string | undefined): Promise<boolean> {
   if (address === undefined) return false;
   try {

@@ -18,15 +18,15 @@ export interface MachineSpec {
   readonly userData: string;
 }
 
-/** Why a machine's first process ended, when nobody asked for it. */
+/** Why a machine's first process ended, when nobody stopped it. */
 export interface MachineExit {
   readonly instanceId: string;
   readonly reason: string;
 }
 
-/** One rule over packets, in words that no longer need AWS: who may (or may not) talk to whom. */
+/** A packet rule, independent of AWS: who may (or may not) talk to whom. */
 export interface PacketRule {
-  /** A number of IANA's, such as 6 for TCP; undefined is any protocol. */
+  /** An IANA protocol number, such as 6 for TCP; undefined is any protocol. */
   readonly protocol: number | undefined;
   /** The other end: CIDRs and addresses of which one has to match. Empty matches nobody. */
   readonly peers: readonly string[];
@@ -44,7 +44,7 @@ export interface SubnetBorder {
   readonly egress: readonly (PacketRule & { readonly allow: boolean })[];
 }
 
-/** What may begin a connection to and from these addresses. Rules only allow; an address may stand in several. */
+/** What may begin a connection to and from these addresses. Rules only allow; an address may be in several groups. */
 export interface AddressGroup {
   readonly id: string;
   readonly addresses: readonly string[];
@@ -54,7 +54,7 @@ export interface AddressGroup {
 
 /** All rules of the network at one moment. */
 export interface NetworkRules {
-  /** Network ACLs, stateless: each packet is judged by itself, also those of connections that stand already. */
+  /** Network ACLs, stateless: each packet is judged by itself, even on established connections. */
   readonly borders: readonly SubnetBorder[];
   /** Security groups, stateful: only a connection's beginning is judged. */
   readonly groups: readonly AddressGroup[];
@@ -67,7 +67,7 @@ export interface Hypervisor {
   start(machine: MachineSpec): Promise<void>;
   /**
    * Asks the machine's operating system to shut down: SIGTERM to everything that runs in it. Resolves when all of it has
-   * ended, or when the time is over; what is left then is for {@link Hypervisor.kill}.
+   * ended, or on timeout; what is left then is for {@link Hypervisor.kill}.
    */
   shutDown(instanceId: string, withinMs: number): Promise<void>;
   /** SIGKILL to everything that runs in the machine, its network gone. Resolves when nothing of it is left. Idempotent. */
@@ -79,27 +79,27 @@ export interface Hypervisor {
   /** The volume appears as `device` (`/dev/xvdf`) in the machine; mounting it is the machine's own business. */
   attachVolume(volumeId: string, instanceId: string, device: string): Promise<void>;
   /**
-   * Removes the device, mounts of it included; what holds files of it open is killed, as by the bus error that it gets
+   * Removes the device, mounts of it included; any process with open files on it is killed, as if by the bus error that it gets
    * when a disk is pulled out. Idempotent; also called after the machine has died.
    */
   detachVolume(volumeId: string, instanceId: string): Promise<void>;
   /** Whether the machine has mounted the volume: its kernel then holds on to it unless it is pulled out by force. */
   isVolumeMounted(volumeId: string, instanceId: string): Promise<boolean>;
-  /** Forgets all that is on the volume. No machine that runs may have it. */
+  /** Erases the volume. No running machine may have it. */
   eraseVolume(volumeId: string): Promise<void>;
-  /** Puts the copy that was kept of the volume in its place, where there is one. It must not be attached. */
+  /** Restores the volume from its saved copy, if there is one. It must not be attached. */
   restoreVolume(volumeId: string): Promise<void>;
   /**
    * Packets for these addresses go to the machine from now on, and those for other addresses that were its own no longer do.
    * They are lost with the machine. Does nothing when it doesn't run.
    */
   routeAddresses(instanceId: string, addresses: readonly string[]): Promise<void>;
-  /** Puts these rules in the place of the ones before, all at once. When many come together the last is what counts. */
+  /** Replaces all rules atomically. When many updates come together, the last one wins. */
   applyNetwork(rules: NetworkRules): Promise<void>;
   /**
-   * Runs a script on a machine, as an agent there that fetches it from AWS.
+   * Runs a script on a machine, like an agent that fetches it from AWS.
    *
-   * @returns undefined when the machine didn't get to AWS within this time, in milliseconds
+   * @returns undefined when the machine couldn't reach AWS within this time, in milliseconds
    */
   run(instanceId: string, script: string, withinMs: number): Promise<{ readonly exitCode: number; readonly output: string } | undefined>;
   /** The last lines of the machine's console, for GetConsoleOutput and `lab logs`. */

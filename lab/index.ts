@@ -1,5 +1,5 @@
 /**
- * The front of the lab: all that the command line, tests and benchmarks use of it. A lab is the platform in miniature, real
+ * The lab's public interface, for the command line, tests and benchmarks. A lab is the platform in miniature, real
  * etcd on machines made of Linux namespaces under an emulated AWS, in a world of its own.
  */
 import { join } from 'node:path';
@@ -45,7 +45,7 @@ export function labStatus(name: string): Promise<LabStatus> {
   return askLab<LabStatus>(name, '/status');
 }
 
-/** This user's labs that run. What dead ones left is swept away. */
+/** This user's running labs. What dead ones left is swept away. */
 export const labList = (): LabEntry[] => listLabs();
 
 /** Whether a lab of this name runs. */
@@ -75,7 +75,7 @@ export async function labExec(name: string, argv: readonly string[], machine?: s
   return entrance(lab, argv, pid);
 }
 
-/** The console of a machine (`peer-3`, its full name or an instance id); with `follow`, all that comes as well. */
+/** The console of a machine (`peer-3`, its full name or an instance id); with `follow`, new output as well. */
 export function labLogs(name: string, machine: string, options: { follow?: boolean; signal?: AbortSignal } = {}): AsyncGenerator<string> {
   requireLab(name);
   return streamLab(name, '/console', { machine, follow: String(options.follow ?? false) }, options.signal);
@@ -97,18 +97,18 @@ export function labSabotages(name: string): Promise<SabotageState[]> {
   return askLab(name, '/sabotage');
 }
 
-/** Brings a lab back to whole: no sabotage, nine healthy members. Takes seconds when nothing was broken for good. */
+/** Restores a lab to health: no sabotage, nine healthy members. Takes seconds when nothing was broken for good. */
 export async function labReset(name: string): Promise<Healing> {
   const entry = requireLab(name);
   const healing = await askLab<Healing>(name, '/reset', {}, 600_000);
-  // A cluster of Kubernetes that was made anew is another one: it has another id.
+  // A rebuilt Kubernetes cluster has a new id.
   if (healing.rebuilt && entry.kubernetes && entry.environmentFile !== undefined) {
     writeEnvironmentFile(entry.environmentFile, await labStatus(name), entry.process);
   }
   return healing;
 }
 
-/** Lets calls that describe the lab's AWS see at once what was changed so far, for whoever prepares something by hand. */
+/** Makes all changes so far visible to describe calls at once, for setting something up by hand. */
 export async function labCatchUp(name: string): Promise<void> {
   requireLab(name);
   await askLab(name, '/catch-up');
@@ -121,8 +121,8 @@ export function labSnapshot(name: string): Promise<unknown> {
 }
 
 /**
- * The state of the lab's AWS without all that is different after a group replaced an instance: what a drill has to leave as
- * it was. Its keys are in order, so two of them can be compared as they are.
+ * The state of the lab's AWS without whatever changes when a group replaces an instance: what a drill has to leave as
+ * it was. Its keys are sorted, so two of them can be compared as they are.
  */
 export function labNormalForm(name: string): Promise<unknown> {
   requireLab(name);

@@ -1,4 +1,4 @@
-/** What the lab's platform is called and where it stands. Shaped after the public etcd3 recipe for AWS. */
+/** What the lab's platform is called and its addresses. Modelled on the public etcd3 recipe for AWS. */
 export const region = 'eu-west-1';
 export const accountId = '000000000000';
 
@@ -24,12 +24,12 @@ export type Network = (typeof networks)[number];
 export const vpcCidr = '10.200.0.0/16';
 export const dnsAddress = '10.200.0.2';
 export const awsAddress = '10.200.0.3';
-/** Where tools and firedrill itself stand: in the VPC, but in no zone. */
+/** Where tools and firedrill itself run: in the VPC, but in no zone. */
 export const harnessAddress = '10.200.0.10';
 export const awsEndpoint = `http://${awsAddress}`;
 /** Where a machine asks who it is, as on AWS. */
 export const metadataAddress = '169.254.169.254';
-/** Any are accepted, as the lab's AWS checks no signatures. The secret is no word of the lab, as secrets are taken out of all that is said. */
+/** Any are accepted, as the lab's AWS checks no signatures. The secret must not be a word that the lab uses, as secrets are masked in all output. */
 export const credentials = { accessKeyId: 'lab', secretAccessKey: 'any-key-opens-this-door' } as const;
 
 /** The access key that the platform's own machines sign with. */
@@ -38,14 +38,14 @@ export const platformKey = 'platform';
 export const environmentTag = 'lab';
 export const etcdDomain = `etcd3.${region}.i.lab.example.com`;
 export const clientPort = 2379;
-/** Who may do all in an etcd that wants a login. Everybody may know it. */
+/** The root user of an etcd that requires a login. It is no secret. */
 export const etcdRoot = { name: 'root', password: 'password-of-the-lab' } as const;
 export const peerPort = 2380;
 /** The ports of SSH servers. */
 export const ssh = { from: 22, to: 22 } as const;
 export const volumeDevice = '/dev/xvdf';
 export const etcdDataDir = '/var/lib/etcd';
-/** The folder of a volume in which what is reserved in advance costs no memory: etcd's log. */
+/** The folder of a volume in which preallocated space costs no memory: etcd's log. */
 export const sparseFolder = 'sparse';
 
 export interface Member {

@@ -9,15 +9,15 @@ import type { Lab } from './world/lab.ts';
 
 /**
  * How long a new machine waits for its volume: many times what a replacement takes in this timing, so that it starts empty
- * only when the volume can't be had at all.
+ * only when the volume is not available at all.
  */
 export function bootPatience(timing: Timing): BootPatience {
   return timing.name === 'fast' ? { deadlineMs: 15_000, retryMs: 250 } : { deadlineMs: 600_000, retryMs: 2_000 };
 }
 
 /**
- * A new member of etcd asks every other one, in turn and for a second each, whether the cluster is there already; one that
- * has just begun to listen leaves that open. Nine that start in the same moment so wait for each other for eight seconds.
+ * A new member of etcd asks every other one, in turn and for a second each, whether the cluster already exists; one that
+ * has just begun to listen doesn't answer. So nine that start at once wait for each other for eight seconds.
  * All ask peer-1 first: they are launched once it answers, or after this time.
  */
 const longestHeadStartMs = 5_000;
@@ -29,7 +29,7 @@ export async function buildPlatform(aws: Aws, lab: Pick<Lab, 'clusterToken' | 't
   ));
   const securityGroup = await aws.createSecurityGroup({
     name: etcdDomain,
-    description: 'members of etcd: clients, peers and SSH in the VPC',
+    description: 'etcd members: clients, peers and SSH in the VPC',
     from: { cidr: vpcCidr },
     ports: [{ from: clientPort, to: peerPort }, ssh],
   });

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { systemCode } from './errors.ts';
 
-/** A process, and when it started: together they tell it from a later process with the same number. */
+/** A process, and when it started: together they distinguish it from a later process with the same id. */
 export interface ProcessRef {
   readonly pid: number;
   /** Field 22 of `/proc/<pid>/stat`, in clock ticks since boot. */
@@ -17,7 +17,7 @@ interface Stat extends ProcessRef {
 function readStat(pid: number): Stat | null {
   const text = readProc(`/proc/${pid}/stat`);
   if (text === null) return null;
-  // The command's name stands in brackets and may hold spaces and brackets itself: count from the last one.
+  // The command's name is in brackets and may contain spaces and brackets itself: count from the last one.
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
   return { pid, state: fields[0] ?? '?', parent: Number(fields[1]), startTime: Number(fields[19]) };
 }
@@ -60,7 +60,7 @@ function isInLab(): boolean {
   return /lab\/world\/main\.[jt]s\0/.test(readProc('/proc/1/cmdline') ?? '');
 }
 
-/** The numbers of all processes that can be seen. */
+/** The ids of all visible processes. */
 export function listProcesses(): number[] {
   return readdirSync('/proc').filter((name) => /^\d+$/.test(name)).map(Number);
 }
@@ -70,7 +70,7 @@ export function childrenOf(pid: number): number[] {
   return listProcesses().filter((candidate) => readStat(candidate)?.parent === pid);
 }
 
-/** A process and all that descend from it now. */
+/** A process and all its current descendants. */
 export function familyOf(pid: number): ProcessRef[] {
   const parents = new Map(listProcesses().flatMap((each) => readStat(each) ?? []).map((stat) => [stat.pid, stat]));
   const belongs = (candidate: number): boolean => {
@@ -90,7 +90,7 @@ export function namespaceOf(pid: number, kind: 'net' | 'mnt' | 'pid' | 'user'): 
   }
 }
 
-/** The numbers of the files that a process has open; none when it is gone or isn't ours to look into. */
+/** A process's open file descriptors; none when it is gone or isn't ours to look into. */
 export function openFilesOf(pid: number): string[] {
   try {
     return readdirSync(`/proc/${pid}/fdinfo`);
@@ -100,7 +100,7 @@ export function openFilesOf(pid: number): string[] {
   }
 }
 
-/** SIGKILL, or another signal. A process that is gone already is what was wanted. */
+/** SIGKILL, or another signal. A process that is already gone is not an error. */
 export function kill(pid: number, signal: NodeJS.Signals = 'SIGKILL'): void {
   try {
     process.kill(pid, signal);

@@ -1,7 +1,7 @@
 import { askOnce } from './ask-once.ts';
 import { platformKey } from './names.ts';
 
-/** An error that AWS answered with: its code and its words. */
+/** An error that AWS answered with: its code and its message. */
 export class QueryError extends Error {
   override readonly name = 'QueryError';
   readonly code: string;

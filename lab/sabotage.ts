@@ -3,7 +3,7 @@ import { kubernetesSabotages, type KubernetesSabotage } from './kubernetes/sabot
 
 export type SabotageName = AwsSabotage | KubernetesSabotage;
 
-/** Ways in which the lab can be made wrong while it runs, and what each does. */
+/** Ways in which the lab can be sabotaged while it runs, and what each does. */
 export const sabotages: Readonly<Record<SabotageName, string>> = { ...awsSabotages, ...kubernetesSabotages };
 
 const sabotageAmounts: Readonly<Partial<Record<SabotageName, SabotageAmount>>> = awsAmounts;
@@ -16,16 +16,16 @@ export interface SabotageState {
   readonly amount: number | string | null;
 }
 
-/** The switches of one running lab: its AWS reads them at each decision, the machines of Kubernetes hear of each change. */
+/** The switches of one running lab: its AWS reads them at each decision, the machines of Kubernetes are notified of each change. */
 export interface SabotageRegistry {
   isOn(name: SabotageName): boolean;
   amount(name: SabotageName): number;
   isDenied(right: string): boolean;
-  /** @param amount for those that take one; their usual number when not given */
+  /** @param amount for those that take one; their default when omitted */
   set(name: SabotageName, on: boolean, amount?: number | string): void;
   /** Switches everything off. */
   clear(): void;
-  /** Called at each change; returns the way to stop. */
+  /** Called at each change; returns a function to unsubscribe. */
   onChange(listener: () => void): () => void;
   list(): SabotageState[];
 }
@@ -40,7 +40,7 @@ export function isSabotageName(name: string): name is SabotageName {
   return Object.hasOwn(sabotages, name);
 }
 
-/** A sabotage that there isn't, or a number that it can't have. The message says what would be accepted. */
+/** An unknown sabotage, or an invalid number for it. The message says what would be accepted. */
 export class SabotageError extends Error {
   override readonly name = 'SabotageError';
 }
@@ -54,7 +54,7 @@ export class SabotageError extends Error {
 export function readSabotage(text: string, on = true): SabotageChoice {
   const [name = '', number, ...rest] = text.split(':');
   if (!isSabotageName(name)) {
-    throw new SabotageError(`there is no sabotage "${text}"; there are ${Object.keys(sabotages).join(', ')}`);
+    throw new SabotageError(`there is no sabotage "${text}"; choose one of ${Object.keys(sabotages).join(', ')}`);
   }
   if (name === sabotageOfRights) return { name, amount: on ? readRights(text) : undefined };
   const accepts = sabotageAmounts[name];
@@ -73,7 +73,7 @@ export function readSabotage(text: string, on = true): SabotageChoice {
 function readRights(text: string): string {
   const rights = text.slice(sabotageOfRights.length + 1);
   if (/^[a-z0-9-]+:\w+(,[a-z0-9-]+:\w+)*$/.test(rights)) return rights;
-  throw new SabotageError(`the sabotage "${text}" needs rights as IAM writes them, with commas between, as in ${sabotageOfRights}:iam:PassRole,kms:CreateGrant`);
+  throw new SabotageError(`the sabotage "${text}" needs rights as IAM writes them, separated by commas, as in ${sabotageOfRights}:iam:PassRole,kms:CreateGrant`);
 }
 
 /** A registry with every switch off. `api-down` goes off by itself when its time is over. */

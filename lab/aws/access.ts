@@ -1,12 +1,12 @@
 import { refill } from './refill.ts';
 
-/** The role of machines. Policies are JSON as texts, as they came. */
+/** The machines' role. Policies are JSON strings, as they were received. */
 export interface MachineRole {
-  /** Who may take it on. */
+  /** Who may assume it. */
   readonly trust: string;
-  /** Those that are a part of it, by name. */
+  /** Inline policies, by name. */
   readonly inline: Readonly<Record<string, string>>;
-  /** The ARNs of others. */
+  /** The ARNs of attached policies. */
   readonly attached: readonly string[];
 }
 

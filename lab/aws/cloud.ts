@@ -5,7 +5,7 @@ import type { SabotageSwitches } from './sabotage.ts';
 import type { AclEntry, Instance, State } from './state.ts';
 import type { Timers } from './timers.ts';
 
-/** Everything that an action or a transition works with; one object a lab. */
+/** Everything that an action or a transition works with; one object per lab. */
 export interface Cloud {
   readonly region: string;
   readonly accountId: string;
@@ -24,16 +24,16 @@ export interface Cloud {
   readonly roles: ReadonlyMap<string, string>;
   readonly state: State;
   readonly timers: Timers;
-  /** What packets go by in place of the state, after sabotage: subnets' rules and instances' groups, by their ids. */
+  /** After sabotage, the rules that packets follow instead of the state: subnets' rules and instances' groups, by their ids. */
   readonly held: {
     readonly borders: Map<string, readonly AclEntry[]>;
     readonly groups: Map<string, readonly string[]>;
   };
-  /** Grows with everything that is made, so that lists have an order that pages can hold on to. */
+  /** Grows with everything that is made, so that lists have an order that is stable for pagination. */
   nextSequence(): number;
   /** Called at each change of an instance's state: the groups and the DNS follow it. */
   instanceChanged(instance: Instance): void;
-  /** Something went wrong below that no caller waits for. */
+  /** Reports a background failure that no caller waits for. */
   trouble(what: string, error: unknown): void;
 }
 

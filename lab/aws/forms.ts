@@ -15,7 +15,7 @@ const everywhere = [
   'Timestamp',
 ];
 
-/** The version tells the service; the scope of the signature does where no version, or an unknown one, is given. */
+/** The version identifies the service; the signature's scope does if the version is missing or unknown. */
 export function serviceOf(version: string | null, scope: string | undefined): FormService | undefined {
   return (
     services.find((service) => service.version === version) ??
@@ -47,7 +47,7 @@ export function renderAnswer(service: Service, action: string, result: XmlObject
   return renderXml(`${action}Response`, body, 'member', service.xmlns);
 }
 
-/** @param service undefined where it isn't known whom the call was for */
+/** @param service undefined if it isn't known which service the call was for */
 export function renderFailure(service: Service | undefined, error: AwsError, requestId: string): string {
   const { protocol = 'query', xmlns } = service ?? {};
   if (protocol === 'rest') return renderXml('Error', { Code: error.code, Message: error.message, RequestId: requestId }, 'member');

@@ -51,7 +51,7 @@ export interface InstanceChange {
 
 export interface AwsOptions {
   readonly hypervisor: Hypervisor;
-  /** What makes the nodes of load balancers run; without, they exist on paper alone. */
+  /** What makes the nodes of load balancers run; without it, they only exist in the API. */
   readonly balancers?: BalancerFleet;
   readonly timing: Timing;
   readonly region: string;
@@ -63,21 +63,21 @@ export interface AwsOptions {
   readonly roles?: ReadonlyMap<string, string>;
   /** The DNS follows this: called at each change of an instance's state, `pending` included. */
   readonly onInstanceChange?: (change: InstanceChange) => void;
-  /** A failure below that no caller waits for, such as a volume that couldn't be detached. */
+  /** A background failure that no caller waits for, such as a volume that couldn't be detached. */
   readonly onTrouble?: (what: string, error: unknown) => void;
   /** What `slow-replacement` adds to a group's launch; 30 s when not given. */
   readonly slowLaunchExtraMs?: number;
-  /** Where CloudTrail's records of calls that changed something go, one a line; nowhere when not given. */
+  /** Where CloudTrail's records of calls that changed something go, one per line; nowhere when not given. */
   readonly trailFile?: string;
-  /** Whether the VPC has IPv6, and a subnet that has nothing else. No packet goes over it: only calls know of it. */
+  /** Whether the VPC has IPv6, and an IPv6-only subnet. It carries no packets: it only exists in the API. */
   readonly ipv6?: boolean;
   /** VPCs besides the first. */
   readonly peers?: readonly PeerVpc[];
-  /** How long an operating system may take to shut down when its instance is stopped or terminated; without, its power is cut. */
+  /** How long an operating system may take to shut down when its instance is stopped or terminated; without this, its power is cut. */
   readonly shutdownMs?: number;
-  /** Whether machines are launched, booted and given their volumes without delay until the platform is whole: nobody looks before. */
+  /** Whether machines are launched, booted and given their volumes without delay until the platform is ready: nobody looks before. */
   readonly isBuiltAtOnce?: boolean;
-  /** How long changes stay unseen once the platform is whole; not at all, when not given. */
+  /** How long changes stay invisible once the platform is ready; no lag by default. */
   readonly lag?: Lag;
   /** How long a terminated instance can still be described; an hour when not given. */
   readonly terminatedVisibleMs?: number;
@@ -96,27 +96,27 @@ export interface Aws {
   createBalancer(balancer: PlatformBalancer): Promise<string>;
   /** The addresses that a load balancer's DNS name leads to now, by that name or its own; undefined when there is none. */
   balancerAddresses(name: string): string[] | undefined;
-  /** Remembers the present as what the platform is like when whole; call it when all is set up. */
+  /** Saves the current state as the healthy baseline; call it when everything is set up. */
   markWhole(): void;
   /**
-   * Gives the network's rules, sizes, tags, launch templates and suspended processes back as they were at {@link markWhole},
-   * forgets what is over, and leaves the rest to the groups. Does nothing before `markWhole`.
+   * Restores the network's rules, sizes, tags, launch templates and suspended processes to their state at {@link markWhole},
+   * drops history, and leaves the rest to the groups. Does nothing before `markWhole`.
    */
   reset(): void;
-  /** From now on calls that describe see all that was changed so far. */
+  /** Makes all changes so far visible to describe calls. */
   catchUp(): void;
-  /** What differs from a whole platform, in words; empty when whole. */
+  /** What differs from a healthy platform, in words; empty when healthy. */
   missing(): string[];
   status(): AwsStatus;
   /** The whole state as JSON with its keys in order. */
   snapshot(): Json;
-  /** The same without all that is different after an instance was replaced: see `normalForm`. */
+  /** The same without whatever changes when an instance is replaced: see `normalForm`. */
   normalForm(): Json;
   /** The last calls, oldest first. */
   calls(): Call[];
   /** How many calls there were, by `service:Action`. */
   callCounts(): Record<string, number>;
-  /** Stops all that was going to happen. Machines that run are not touched. */
+  /** Cancels all pending work. Running machines are not touched. */
   close(): void;
 }
 

@@ -5,7 +5,7 @@ import type { Group, Instance, Volume } from './state.ts';
 import { wafSettings } from './waf/state.ts';
 
 /**
- * The state without all that is different after an instance was replaced by its group: instances are named by what they
+ * The state without whatever changes when an instance is replaced by its group: instances are named by what they
  * are, not by their ids, and history (activities, times, ids of associations, instances that are gone) is left out. What a
  * drill must leave as it was is all there: compare two of them as text.
  */

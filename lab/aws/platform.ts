@@ -46,15 +46,15 @@ export interface PlatformGroup {
   readonly healthCheckGracePeriodSeconds?: number;
 }
 
-/** An application load balancer in some zones, for HTTP, before targets that are addresses. */
+/** An application load balancer in some zones, for HTTP, in front of IP targets. */
 export interface PlatformBalancer {
   readonly name: string;
   readonly zones: readonly string[];
   readonly port: number;
   readonly targetPort: number;
-  /** What its targets are asked for, to see whether they are well. */
+  /** The health check path. */
   readonly healthPath: string;
-  /** For how long what is under way goes on when a target is taken out. */
+  /** How long requests in flight may continue when a target is deregistered. */
   readonly drainSeconds: number;
   /** The name of the web ACL that protects it, which lets everything in at first. */
   readonly webAcl: string;
@@ -104,7 +104,7 @@ export async function createPlatformBalancer(cloud: Cloud, { name, zones, port, 
   const made = await runAction(cloud, CreateLoadBalancer!, 'query', { Name: name, ...listed('Subnets', zones.map((zone) => subnets.find((subnet) => subnet.zone === zone)!.id)) });
   const { TargetGroups } = await runAction(cloud, CreateTargetGroup!, 'query', {
     Name: name, Protocol: 'HTTP', Port: String(targetPort), VpcId: cloud.state.vpc.id, TargetType: 'ip',
-    // As quick as AWS lets it be.
+    // As fast as AWS allows.
     HealthCheckPath: healthPath, HealthCheckIntervalSeconds: '5', HealthCheckTimeoutSeconds: '2', HealthyThresholdCount: '2',
   });
   const [[{ LoadBalancerArn }], [{ TargetGroupArn }]] = [made['LoadBalancers'], TargetGroups] as [[{ LoadBalancerArn: string }], [{ TargetGroupArn: string }]];

@@ -3,7 +3,7 @@ import type { Caller, Cloud } from './cloud.ts';
 import { copyOf } from './state-copy.ts';
 import type { State } from './state.ts';
 
-/** How long changes stay unseen by calls that describe. */
+/** How long changes stay invisible to describe calls. */
 export interface Lag {
   readonly statesMs: number;
   /** Filters by a tag, and tags themselves, take longer than the rest. */
@@ -11,7 +11,7 @@ export interface Lag {
 }
 
 /**
- * What calls that describe answer from: the state as it was a moment ago, as AWS is eventually consistent. Calls that change
+ * What describe calls read: the state as it was a moment ago, as AWS is eventually consistent. Calls that change
  * something work on the state as it is.
  */
 export interface Replica {
@@ -19,9 +19,9 @@ export interface Replica {
   seenBy(action: string, caller: Caller): Cloud;
   /** Called before a change, so that what was there is what will be seen for a while. */
   beforeChange(): void;
-  /** From now on the usual lag holds; before, only a sabotage makes one. */
+  /** From now on the usual lag applies; before, only a sabotage causes one. */
   begin(): void;
-  /** All that was changed is seen at once. */
+  /** Makes all changes visible at once. */
   catchUp(): void;
 }
 
@@ -30,7 +30,7 @@ interface Past {
   readonly state: State;
 }
 
-/** How often changes are noticed that come without a call, such as an instance that runs now. */
+/** How often changes are noticed that happen without a call, such as an instance that starts running. */
 const lookEveryMs = 100;
 /** A long lag is kept in this many steps. */
 const mostSteps = 50;
@@ -51,7 +51,7 @@ export function createReplica(cloud: Cloud, usual: Lag | undefined): Replica {
     const now = performance.now();
     if (now - (past.at(-1)?.at ?? -Infinity) < leastMs) return;
     past.push({ at: now, state: copyOf(cloud.state) });
-    // Of those that are old enough the newest one is what is seen; the others are over.
+    // The newest snapshot that is old enough is the visible one; older ones are dropped.
     past = past.slice(Math.max(0, past.findLastIndex(({ at }) => now - at >= tagsMs)));
   }
 
@@ -66,7 +66,7 @@ export function createReplica(cloud: Cloud, usual: Lag | undefined): Replica {
   return {
     seenBy(action, caller) {
       const { statesMs, tagsMs } = lag();
-      // The platform's own machines look after themselves, and are as quick as they are.
+      // The platform's own machines see no lag.
       if (tagsMs === 0 || caller.userId === platformKey || !action.startsWith('Describe')) return cloud;
       const tagged = asOf(tagsMs);
       return { ...cloud, state: action === 'DescribeTags' ? tagged : withTagsOf(asOf(statesMs), tagged) };

@@ -22,7 +22,7 @@ export function takeNetworkBaseline(cloud: Cloud): NetworkBaseline {
   };
 }
 
-/** Gives all of it back, and each instance the security groups that it was launched with. What was added goes. */
+/** Restores all of it, and each instance's launch-time security groups. What was added is removed. */
 export function restoreNetwork(cloud: Cloud, baseline: NetworkBaseline): void {
   const { networkAcls, aclAssociations, securityGroups, instances, interfaces } = cloud.state;
   interfaces.clear();
@@ -43,7 +43,7 @@ export function restoreNetwork(cloud: Cloud, baseline: NetworkBaseline): void {
   networkFollows(cloud);
 }
 
-/** What the baseline knows is as it was there, all else is gone. What was deleted since stays so: its id is lost. */
+/** What the baseline has is restored, and everything else is removed. What was deleted since stays deleted: its id is lost. */
 function keepOnly<Kept extends object>(now: Map<string, Kept>, then: ReadonlyMap<string, Partial<Kept>>): void {
   for (const [id, resource] of now) {
     const before = then.get(id);

@@ -6,7 +6,7 @@ import { restoreNetwork, takeNetworkBaseline, type NetworkBaseline } from './res
 import type { Group, Tags } from './state.ts';
 import { copyOfWaf, restoreWaf, type Waf } from './waf/state.ts';
 
-/** What a platform looks like when it is whole: taken once it is set up, given back by a reset. */
+/** What a platform looks like when it is healthy: taken once it is set up, restored by a reset. */
 export interface Baseline {
   readonly groups: ReadonlyMap<string, GroupBaseline>;
   readonly volumes: ReadonlyMap<string, { readonly name: string; readonly tags: Tags }>;
@@ -60,7 +60,7 @@ export function takeBaseline(cloud: Cloud): Baseline {
 }
 
 /**
- * Undoes what calls changed since the baseline, and forgets what is over: activities, terminated instances, waits after
+ * Undoes what calls changed since the baseline, and drops history: activities, terminated instances, waits after
  * failed launches. The groups then repair the rest by themselves; what they can't bring back, {@link missing} names.
  */
 export function restore(cloud: Cloud, baseline: Baseline): void {
@@ -96,12 +96,12 @@ export function restore(cloud: Cloud, baseline: Baseline): void {
   }
   for (const instance of [...instances.values()]) {
     if (instance.state === 'terminated') instances.delete(instance.id);
-    // What a reset replaces it terminates with a call.
+    // A reset terminates what it replaces through an API call.
     Object.assign(instance, { disableApiTermination: false, disableApiStop: false, heldDevices: [] });
   }
 }
 
-/** What is not as in the baseline yet, in words; empty when the platform is whole as far as AWS can tell. */
+/** What still differs from the baseline, in words; empty when the platform is healthy as far as AWS can tell. */
 export function missing(cloud: Cloud, baseline: Baseline): string[] {
   const { groups, volumes, instances } = cloud.state;
   const found: string[] = [];

@@ -18,7 +18,7 @@ function besides({ region, accountId }: Cloud, right: string, context: Question[
   return { action: right, resource: `arn:aws:ec2:${region}:${accountId}:instance/*`, context: general };
 }
 
-/** Whether the caller lacks a right, such as `iam:PassRole`. The platform's own machines act by a role of theirs and lose none. */
+/** Whether the caller lacks a right, such as `iam:PassRole`. The platform's own machines use their own role and lose none. */
 export const isDenied = (cloud: Cloud, caller: Caller, right: string, context: Question['context'] = {}): boolean => {
   if (caller.userId === platformKey) return false;
   const policies = cloud.policies.get(caller.userId);

@@ -55,7 +55,7 @@ export function createHandler(
           error: error?.code,
           tookMs: performance.now() - startedMs,
         });
-        // Who nobody knows, and what there isn't, is in no trail.
+        // Unknown callers and unknown actions leave no trail.
         if (service && caller && Object.hasOwn(service.actions, action)) {
           const sourceAddress = request.socket.remoteAddress ?? '';
           trail.add({ at, service: service.name, protocol: service.protocol, action, caller, sourceAddress, userAgent, requestId, params, result, error });
@@ -78,7 +78,7 @@ interface Called {
   caller: Caller | undefined;
   params: Params | undefined;
   result: XmlObject | undefined;
-  /** Of an answer that is no failure. */
+  /** The status of a successful response. */
   status: number;
 }
 
@@ -126,7 +126,7 @@ async function answer(
   return renderAnswer(service, called.action, result, requestId);
 }
 
-/** The JSON protocol, in which CloudTrail, Systems Manager and WAF speak: the call is named in a header. */
+/** The JSON protocol, used by CloudTrail, Systems Manager and WAF: the call is named in a header. */
 async function answerJson(
   { cloud, weather, trail }: Parts,
   { target, text, accessKeyId }: { readonly target: string; readonly text: string; readonly accessKeyId: string | undefined },
@@ -153,7 +153,7 @@ async function answerJson(
   return JSON.stringify(actions[name]!(cloud, body as object));
 }
 
-/** S3, of which a call is its method and path. */
+/** S3, where a call is identified by its method and path. */
 async function answerBuckets({ cloud, weather, replica }: Parts, call: BucketCall, accessKeyId: string, called: Called): Promise<string> {
   const { action, name } = bucketCallOf(call);
   const caller = callerOf(cloud, accessKeyId);
@@ -167,7 +167,7 @@ async function answerBuckets({ cloud, weather, replica }: Parts, call: BucketCal
   return body;
 }
 
-/** REST with JSON, in which ARC speaks. */
+/** REST with JSON, used by ARC. */
 async function answerRest({ cloud, weather }: Parts, { method = '', url = '' }: IncomingMessage, { text, accessKeyId }: { readonly text: string; readonly accessKeyId: string }, called: Called): Promise<string> {
   called.service = arc;
   const { name, status, asked } = routeOf(method, url, text);
@@ -177,7 +177,7 @@ async function answerRest({ cloud, weather }: Parts, { method = '', url = '' }: 
   return JSON.stringify(zonalShiftActions[name](cloud, asked));
 }
 
-/** What was sent: the body, or what stands behind the question mark. */
+/** What was sent: the body, or the query string. */
 async function readText(request: IncomingMessage): Promise<string> {
   if (request.method === 'GET') return request.url?.split('?', 2)[1] ?? '';
   const chunks: Buffer[] = [];

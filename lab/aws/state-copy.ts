@@ -3,7 +3,7 @@ import { copyOfBalancing } from './load-balancing/state.ts';
 import type { Group, State } from './state.ts';
 import { copyOfWaf } from './waf/state.ts';
 
-/** The state as it is now, whatever becomes of it. What is never changed in place is shared. */
+/** A copy of the state that later changes don't affect. What is never changed in place is shared. */
 export function copyOf(state: State): State {
   const { vpc, peers, subnets, networkAcls, aclAssociations, securityGroups, instances, interfaces, volumes, launchTemplates, groups, balancing, waf, access } = state;
   return {

@@ -15,7 +15,7 @@ export interface Instance {
   readonly id: string;
   readonly sequence: number;
   readonly reservationId: string;
-  /** A start after a stop counts anew. */
+  /** Reset by a start after a stop. */
   launchedAt: Date;
   readonly zone: string;
   readonly subnetId: string;
@@ -33,9 +33,9 @@ export interface Instance {
   readonly keyName: string | undefined;
   readonly userData: string;
   shutdownBehavior: 'stop' | 'terminate';
-  /** Calls of EC2 may not terminate it. Its group may, and so may its own operating system. */
+  /** EC2 calls may not terminate it. Its group may, and so may its own operating system. */
   disableApiTermination: boolean;
-  /** Calls of EC2 may neither stop nor terminate it. */
+  /** EC2 calls may neither stop nor terminate it. */
   disableApiStop: boolean;
   readonly clientToken: string;
   readonly launchIndex: number;
@@ -46,7 +46,7 @@ export interface Instance {
   state: InstanceState;
   /** True once the hypervisor has started it: its status checks pass. */
   booted: boolean;
-  /** Its machine is being started again, and its end is no news. */
+  /** Its machine is restarting, so its exit is expected. */
   rebooting: boolean;
   /** Names of devices that were pulled out by force and that its kernel still holds: none can be attached under them. */
   heldDevices: readonly string[];
@@ -63,7 +63,7 @@ export interface FurtherInterface {
   readonly subnetId: string;
   readonly vpcId: string;
   readonly zone: string;
-  /** Of IPv6. */
+  /** An IPv6 address. */
   readonly address: string;
   readonly description: string;
   readonly securityGroupIds: readonly string[];
@@ -105,9 +105,9 @@ export interface Subnet {
   readonly zone: string;
   readonly zoneId: string;
   readonly vpcId: string;
-  /** Undefined in a subnet that has IPv6 alone. */
+  /** Undefined in an IPv6-only subnet. */
   readonly cidr: string | undefined;
-  /** A network of 64 bits; undefined where there is no IPv6. */
+  /** A /64; undefined where there is no IPv6. */
   readonly ipv6Cidr: string | undefined;
   readonly tags: Tags;
   /** The last address given out; the next one is above it, so that a freed address stays unused the longest. */
@@ -117,7 +117,7 @@ export interface Subnet {
 export interface Vpc {
   readonly id: string;
   readonly cidr: string;
-  /** A network of 56 bits; undefined in a VPC without IPv6. */
+  /** A /56; undefined in a VPC without IPv6. */
   readonly ipv6Cidr: string | undefined;
   readonly defaultSecurityGroupId: string;
   readonly tags: Tags;
@@ -206,7 +206,7 @@ export interface LaunchData {
   readonly disableApiStop?: boolean | undefined;
   readonly securityGroupIds?: readonly string[] | undefined;
   readonly blockDevices?: readonly BlockDevice[] | undefined;
-  /** The most that a spot instance may cost, in dollars an hour; absent for one at the usual price. */
+  /** The most that a spot instance may cost, in dollars an hour; absent for on-demand instances. */
   readonly spotMaxPrice?: string | undefined;
   /** The ARNs of licence configurations. */
   readonly licences?: readonly string[] | undefined;
@@ -318,7 +318,7 @@ export interface State {
   readonly aclAssociations: Map<string, AclAssociation>;
   readonly securityGroups: Map<string, SecurityGroup>;
   readonly instances: Map<string, Instance>;
-  /** Those that are no instance's first. */
+  /** The secondary interfaces. */
   readonly interfaces: Map<string, FurtherInterface>;
   readonly volumes: Map<string, Volume>;
   readonly launchTemplates: Map<string, LaunchTemplate>;

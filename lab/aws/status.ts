@@ -36,7 +36,7 @@ export interface AwsStatus {
     readonly zones: number;
     /** Those that its DNS name leads to. */
     readonly addresses: readonly string[];
-    /** How its targets are, each `healthy`, `draining` and so on. */
+    /** The states of its targets, each `healthy`, `draining` and so on. */
     readonly targets: readonly string[];
   }[];
 }

@@ -3,12 +3,12 @@ export interface Timers {
   after(delayMs: number, action: () => void): void;
   /** Repeats until the returned function is called. */
   every(periodMs: number, action: () => void): () => void;
-  /** Resolves after the delay; never, when the timers are closed before. */
+  /** Resolves after the delay; never, if the timers are closed first. */
   delay(delayMs: number): Promise<void>;
   close(): void;
 }
 
-/** @param failed hears of an action that threw: one that fails must not end the lab. */
+/** @param failed is called when an action throws: one that fails must not end the lab. */
 export function createTimers(failed: (error: unknown) => void): Timers {
   const timeouts = new Set<NodeJS.Timeout>();
   const intervals = new Set<NodeJS.Timeout>();

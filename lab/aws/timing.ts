@@ -23,9 +23,9 @@ export const aws: Timing = {
   // Launch activities took 31 to 33 seconds to `running`.
   launchMs: 32_000,
   // "Running, not yet ready to serve": from `running` to user data is the boot of a small Linux image. No published
-  // figure in our notes; 15 s is an assumption.
+  // figure is known; 15 s is an assumption.
   bootMs: 15_000,
-  // No published figure in our notes; AWS shows `attaching` and `detaching` for a few seconds. Assumptions.
+  // No published figure is known; AWS shows `attaching` and `detaching` for a few seconds. Assumptions.
   attachMs: 3_000,
   detachMs: 5_000,
 };

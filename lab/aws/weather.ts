@@ -5,13 +5,13 @@ import type { Service } from './services.ts';
 const slowestMs = 3_000;
 const quickestMs = 1_000;
 
-/** The bad weather of an API: what happens to a call before it is looked at. Each lab has the same one, call by call. */
+/** The bad weather of an API: what happens to a call before it is handled. It is the same in each lab, call by call. */
 export interface Weather {
   /** Whether the API can't be reached at all now. */
   isDown(): boolean;
-  /** Holds a call up, or refuses it for being one too many. Throws EC2's or the other services' word for that. */
+  /** Delays or throttles a call. Throws the throttling error of EC2 or of the other services. */
   hit(service: Service): Promise<void>;
-  /** What is sent in place of an answer: the same, or some of what stands between a caller and an API may say. */
+  /** The response to send: unchanged, or something that a proxy between caller and API might return. */
   spoil(answer: RawAnswer): RawAnswer;
 }
 
@@ -50,14 +50,14 @@ export const spoilt: readonly ((answer: RawAnswer) => RawAnswer)[] = [
   () => ({ status: 200, body: '<DescribeNothingResponse></DescribeNothingResponse>' }),
 ];
 
-/** The service's word for being asked too often. */
+/** The service's throttling error. */
 export function tooMany({ protocol }: Pick<Service, 'protocol'>): AwsError {
   return protocol === 'ec2'
     ? new AwsError('RequestLimitExceeded', 'Request limit exceeded.', 503)
     : new AwsError('Throttling', 'Rate exceeded', 400);
 }
 
-/** Numbers from 0 up to 1 that look like chance and are the same each time: Park and Miller's generator. */
+/** Deterministic pseudo-random numbers from 0 up to 1: Park and Miller's generator. */
 function createChance(): () => number {
   let last = 20_171_027;
   return () => {

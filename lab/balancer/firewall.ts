@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { BlockList } from 'node:net';
 
-/** What a part of a rule looks at, in the words of WAFv2. */
+/** What a part of a rule looks at, in WAFv2's terms. */
 export interface FieldToMatch {
   readonly SingleHeader?: { readonly Name: string };
   readonly UriPath?: object;
@@ -9,7 +9,7 @@ export interface FieldToMatch {
   readonly Method?: object;
 }
 
-/** When a rule matches, in the words of WAFv2: exactly one of these. */
+/** When a rule matches, in WAFv2's terms: exactly one of these. */
 export interface Statement {
   readonly ByteMatchStatement?: {
     /** Base64. */
@@ -51,7 +51,7 @@ export interface Judged {
   readonly address: string;
 }
 
-/** How a text is changed before it is compared; what isn't here stays as it is. */
+/** How a text is changed before it is compared; unlisted transformations change nothing. */
 const transformations: Readonly<Record<string, (text: string) => string>> = {
   LOWERCASE: (text) => text.toLowerCase(),
   URL_DECODE: (text) => text.replaceAll(/%([\da-f]{2})/gi, (_all, code: string) => String.fromCharCode(Number.parseInt(code, 16))),
@@ -67,10 +67,10 @@ export const known = { transformations: ['NONE', ...Object.keys(transformations)
 
 const usualWindowSeconds = 300;
 
-/** The web application firewall of one node. It remembers how often addresses came, also when its rules change. */
+/** The web application firewall of one node. It remembers each address's request rate, even when its rules change. */
 export class Firewall {
   readonly #now: () => number;
-  /** When requests came that a rate-based rule counts: by its name and the address. */
+  /** The times of the requests that a rate-based rule counts, by rule name and address. */
   readonly #came = new Map<string, number[]>();
   #settings: FirewallSettings | undefined;
   #ipSets = new Map<string, BlockList>();
@@ -86,7 +86,7 @@ export class Firewall {
     for (const key of this.#came.keys()) if (!names.has(key.split(' ')[0]!)) this.#came.delete(key);
   }
 
-  /** Whether a request is turned away: by the first rule that matches and decides, or else by what is usual. */
+  /** Whether a request is blocked: by the first rule that matches and decides, or else by the default action. */
   blocks(request: Judged): boolean {
     if (!this.#settings) return false;
     for (const { Name, Statement, Action } of this.#settings.rules) {

@@ -9,12 +9,12 @@ interface Checked {
   readonly target: TargetSettings;
   readonly check: CheckSettings;
   health: TargetHealth;
-  /** Checks in a row that said otherwise. */
+  /** Consecutive checks that contradict the current state. */
   against: number;
   next: NodeJS.Timeout | undefined;
 }
 
-/** The checks of one node: each target is asked again and again, and believed after so many answers in a row. */
+/** One node's health checks: each target is checked repeatedly, and changes state after enough consecutive results. */
 export interface HealthChecks {
   /** From now on these are checked, and no others. */
   follow(groups: Readonly<Record<string, GroupSettings>>): void;
@@ -30,7 +30,7 @@ export function createHealthChecks(changed: () => void): HealthChecks {
   function judge(checked: Checked, found: TargetHealth): void {
     const { check, health } = checked;
     checked.against = found.state === health.state ? 0 : checked.against + 1;
-    // One that is new is in service with its first good answer.
+    // A new target is in service after its first successful check.
     const needed = found.state === 'unhealthy' ? check.unhealthyAfter : health.state === 'initial' ? 1 : check.healthyAfter;
     if (checked.against < needed) return;
     checked.against = 0;
@@ -74,7 +74,7 @@ export function createHealthChecks(changed: () => void): HealthChecks {
   };
 }
 
-/** Asks a target once, over a connection of its own. Never rejects: no answer is an answer, too. */
+/** Checks a target once, on a new connection. Never rejects: no response is a result too. */
 function ask({ target, check: { path, port = target.port, timeoutMs, codes } }: Checked): Promise<TargetHealth> {
   return new Promise((resolve) => {
     const fail = (reason: string, description: string): void => resolve({ state: 'unhealthy', reason, description });

@@ -1,4 +1,4 @@
-/** The program of a load balancer's node. Its arguments are its id, and the socket over which it is told what to do. */
+/** The program of a load balancer's node. Its arguments are its id, and the socket over which it gets its settings. */
 import { connect, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { createBalancerNode } from './node.ts';
@@ -13,7 +13,7 @@ const log = (error: unknown): void => void process.stdout.write(`load balancer: 
 let line: Socket | undefined;
 const tellHealth = (): void => void line?.write(`${JSON.stringify(node.health())}\n`);
 const node = createBalancerNode({ host: '0.0.0.0', onHealth: tellHealth });
-/** One after another, so that what was told last is what holds. */
+/** One at a time, so that the latest settings win. */
 let applied: Promise<void> = Promise.resolve();
 
 function open(): void {

@@ -6,12 +6,12 @@ import { Firewall } from './firewall.ts';
 import { createHealthChecks } from './health-checks.ts';
 import { targetKey, type FixedAnswer, type ListenerSettings, type NodeHealth, type NodeSettings, type TargetSettings } from './settings.ts';
 
-/** As AWS has them: until a target has taken a connection, and for how long one without requests is kept. */
+/** As on AWS: the timeout for connecting to a target, and for idle connections. */
 const connectMs = 10_000;
 const idleMs = 60_000;
 
 export interface BalancerNode {
-  /** Does as it is told from now on. Resolves when it listens where it should. */
+  /** Applies these settings. Resolves once it listens on the right ports. */
   apply(settings: NodeSettings): Promise<void>;
   health(): NodeHealth;
   close(): void;
@@ -19,7 +19,7 @@ export interface BalancerNode {
 
 export interface BalancerNodeOptions {
   readonly host: string;
-  /** Called when it finds a target otherwise than before. */
+  /** Called when a target's health changes. */
   readonly onHealth: () => void;
 }
 
@@ -31,7 +31,7 @@ export function createBalancerNode({ host, onHealth }: BalancerNodeOptions): Bal
   /** Connections to each target, by its key. */
   const pools = new Map<string, Agent>();
   let settings: NodeSettings = { zone: '', listeners: [], groups: {}, keepsDead: false };
-  /** The targets that get requests, as far as that isn't up to their health. */
+  /** The targets that get requests, health aside. */
   let inRotation: ReadonlyMap<string, readonly TargetSettings[]> = new Map();
   let turn = 0;
 
@@ -43,7 +43,7 @@ export function createBalancerNode({ host, onHealth }: BalancerNodeOptions): Bal
     }));
   }
 
-  /** The next in turn; of all, where none is healthy. */
+  /** Round robin; over all targets if none is healthy. */
   function pick(group: string): TargetSettings | undefined {
     const { crossesZones = true } = settings.groups[group] ?? {};
     const near = (inRotation.get(group) ?? []).filter(({ zone }) => crossesZones || zone === settings.zone);
@@ -87,7 +87,7 @@ export function createBalancerNode({ host, onHealth }: BalancerNodeOptions): Bal
     });
     outgoing.on('response', (told) => {
       response.writeHead(told.statusCode ?? 502, headersForNextHop(told.rawHeaders, told.headers));
-      // One that breaks off breaks the client's connection: half an answer must not look whole.
+      // A truncated response closes the client's connection: half a response must not look complete.
       pipeline(told, response, () => {});
     });
     outgoing.on('error', () => answer(response, isLate ? own(504, 'Gateway Time-out') : own(502, 'Bad Gateway')));
@@ -146,7 +146,7 @@ export function createBalancerNode({ host, onHealth }: BalancerNodeOptions): Bal
   };
 }
 
-/** An answer of the load balancer's own, as it words them. */
+/** The load balancer's own response, in AWS's wording. */
 function own(status: number, words: string): FixedAnswer {
   const said = `${status} ${words}`;
   return { status, contentType: 'text/html', body: `<html>\r\n<head><title>${said}</title></head>\r\n<body>\r\n<center><h1>${said}</h1></center>\r\n</body>\r\n</html>\r\n` };

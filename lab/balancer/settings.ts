@@ -1,7 +1,7 @@
-/** What the nodes of load balancers are told, and what they tell: plain data, as it goes between them and AWS. */
+/** The settings and reports of load balancer nodes: plain data, exchanged between them and AWS. */
 import type { FirewallSettings } from './firewall.ts';
 
-/** A load balancer has one in each of its zones: a machine of AWS's own, which no call describes. */
+/** A load balancer has one in each of its zones: an AWS-owned machine that no API call describes. */
 export interface NodePlace {
   readonly id: string;
   readonly subnetId: string;
@@ -13,7 +13,7 @@ export interface TargetSettings {
   readonly address: string;
   readonly port: number;
   readonly zone: string;
-  /** It was deregistered: what is under way is finished, and nothing new begins. */
+  /** It was deregistered: requests in flight finish, and no new ones start. */
   readonly drains: boolean;
 }
 
@@ -23,7 +23,7 @@ export interface CheckSettings {
   readonly port: number | undefined;
   readonly everyMs: number;
   readonly timeoutMs: number;
-  /** So many in a row decide. */
+  /** How many consecutive results change the state. */
   readonly healthyAfter: number;
   readonly unhealthyAfter: number;
   /** Such as `200`, `200,204` or `200-299`. */
@@ -45,7 +45,7 @@ export interface FixedAnswer {
 
 export interface ListenerSettings {
   readonly port: number;
-  /** A target group by its ARN, or an answer of the load balancer's own. */
+  /** A target group by its ARN, or a fixed response. */
   readonly action: { readonly group: string } | FixedAnswer;
 }
 
@@ -54,15 +54,15 @@ export interface NodeSettings {
   readonly listeners: readonly ListenerSettings[];
   /** By their ARNs. */
   readonly groups: Readonly<Record<string, GroupSettings>>;
-  /** The zone whose targets get no requests, where others have healthy ones. */
+  /** The zone whose targets get no requests, if other zones have healthy ones. */
   readonly awayFrom?: string;
-  /** Where a web ACL protects the load balancer. */
+  /** Set when a web ACL protects the load balancer. */
   readonly firewall?: FirewallSettings;
-  /** Sabotage: what once got requests goes on getting them, dead or deregistered. */
+  /** Sabotage: a target that once got requests keeps getting them, even when dead or deregistered. */
   readonly keepsDead: boolean;
 }
 
-/** How a node finds a target. What it says beside the state is in AWS's words. */
+/** A target's health as one node sees it. Reason and description use AWS's wording. */
 export interface TargetHealth {
   readonly state: 'initial' | 'healthy' | 'unhealthy';
   readonly reason?: string;
@@ -74,14 +74,14 @@ export type NodeHealth = Readonly<Record<string, TargetHealth>>;
 
 export const targetKey = (group: string, { address, port }: Pick<TargetSettings, 'address' | 'port'>): string => `${group} ${address}:${port}`;
 
-/** The machinery below load balancers: it makes nodes run, and AWS decides which, and what they do. */
+/** The machinery below load balancers: it runs the nodes, while AWS decides which ones exist and what they do. */
 export interface BalancerFleet {
   start(node: NodePlace): Promise<void>;
   stop(id: string): Promise<void>;
-  /** What a node does from now on; one that isn't up yet learns of it when it is. */
+  /** What a node does from now on; one that isn't up yet gets the settings once it is. */
   tell(id: string, settings: NodeSettings): void;
-  /** What a node said last; undefined before it has said anything. */
+  /** A node's latest report; undefined before its first. */
   healthOf(id: string): NodeHealth | undefined;
-  /** Whether clients get to a node: the name of its load balancer leads only to those. */
+  /** Whether clients can reach a node: its load balancer's name only resolves to reachable ones. */
   isReached(id: string): boolean;
 }

@@ -7,7 +7,7 @@ const answerWithinMs = 10_000;
 /**
  * Asks a running lab.
  *
- * @throws LabError with the lab's own words, or when it doesn't answer
+ * @throws LabError with the lab's own message, or when it doesn't answer
  */
 export async function askLab<T>(name: string, path: string, params: Record<string, string> = {}, withinMs = answerWithinMs): Promise<T> {
   const response = await open(name, path, params, AbortSignal.timeout(withinMs));
@@ -57,14 +57,14 @@ function open(name: string, path: string, params: Record<string, string>, signal
   });
 }
 
-/** What the failure of a connection to a lab means. */
+/** Explains a failed connection to a lab. */
 function explain(name: string, error: unknown): unknown {
   const code = systemCode(error);
   if (code === 'ENOENT' || code === 'ECONNREFUSED' || code === 'ECONNRESET') {
-    return new LabError('not-up', `lab ${name} ended while it was asked`, { cause: error });
+    return new LabError('not-up', `lab ${name} ended during the request`, { cause: error });
   }
   if (error instanceof Error && error.cause instanceof Error && error.cause.name === 'TimeoutError') {
-    return new LabError('not-up', `lab ${name} does not answer; end it with: firedrill lab down --lab ${name}`, { cause: error });
+    return new LabError('not-up', `lab ${name} is not responding; stop it with: firedrill lab down --lab ${name}`, { cause: error });
   }
   return error;
 }

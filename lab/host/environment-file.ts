@@ -17,7 +17,7 @@ import type { LabEntry } from './lab-entry.ts';
  * @returns its path
  */
 export function writeEnvironmentFile(path: string, status: LabStatus, lab: ProcessRef): string {
-  // While the platform can't tell who it is, it is who it was.
+  // While the platform can't report its identity, keep the previous one.
   const before = beforeOf(path, lab);
   const environment = {
     name: status.name === 'lab' ? 'lab' : `lab-${status.name}`,
@@ -31,14 +31,14 @@ export function writeEnvironmentFile(path: string, status: LabStatus, lab: Proce
     ...(status.kubernetes?.events ? { events: eventsPart } : {}),
     enter: { pid: lab.pid, startTime: lab.startTime },
   };
-  const text = `# The platform of a firedrill lab. "firedrill lab up" writes this file again each time: to change something, copy it, and give the copy with --env.\n${stringify(environment)}`;
+  const text = `# The platform of a firedrill lab. "firedrill lab up" overwrites this file each time: to change something, copy it, and pass the copy with --env.\n${stringify(environment)}`;
   try {
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(`${path}.new`, text);
     renameSync(`${path}.new`, path);
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    throw new LabError('taken', `the environment file can't be written: ${reason}; go to a folder where you may write`);
+    throw new LabError('taken', `the environment file can't be written: ${reason}; change to a folder that you can write to`);
   }
   return path;
 }
@@ -48,14 +48,14 @@ const kubernetesPart = ({ kubeconfig, context, clusterUid, auditLog }: NonNullab
   return { kubeconfig, context, auditLog, ...(known === undefined ? {} : { clusterUid: known }) };
 };
 
-/** Whom drills may ask in a lab with the specimen: its services by their names, for linkerd, load balancers, and every machine and pod. */
+/** Where drills may send traffic in a lab with the specimen: its services by their names, for linkerd, load balancers, and every machine and pod. */
 const trafficPart = {
   hosts: [...Object.keys(bank.replicas).flatMap((service) => [service, `${service}.${bank.namespace}`]), edge.host, `*.${region}.elb.amazonaws.com`, vpcCidr.replace(/\.0\.0\/16$/, '.*')],
   maxRate: '500/s',
   maxRequests: 1_000_000,
 };
 
-/** What every drill watches there: the workers are not to reach the vault, neither its service nor its machines. */
+/** What every drill watches there: the workers must not reach the vault, neither its service nor its machines. */
 const wallsPart = { vault: { from: { role: 'worker' }, to: { role: vault.role }, ports: [22, vault.port] } };
 
 const eventsPart = {

@@ -16,10 +16,10 @@ export interface Entrance {
 }
 
 /**
- * A program inside a lab: its network, its files and its processes, so that a number from `ps` is the one that `kill` means.
+ * A program inside a lab: its network, its files and its processes, so that a process id from `ps` works with `kill`.
  * `env -C` goes to the working folder once it is inside; `setpriv` ends the program with its nsenter.
  *
- * @param machine the world's number of a machine's first process, for a program on that machine
+ * @param machine the id in the world of a machine's first process, for a program on that machine
  */
 export function entrance(lab: LabEntry, argv: readonly string[], machine?: number): Entrance {
   return {
@@ -49,7 +49,7 @@ function inherited(): Record<string, string> {
   return Object.fromEntries(Object.entries(process.env).filter((pair): pair is [string, string] => pair[1] !== undefined));
 }
 
-/** AWS's command line knows `AWS_ENDPOINT_URL` since 2.13 only, and Debian 12 has 2.9: it would ask the real AWS. */
+/** AWS's command line has supported `AWS_ENDPOINT_URL` only since 2.13, and Debian 12 has 2.9: it would call the real AWS. */
 function pointed(argv: readonly string[]): readonly string[] {
   const [program = '', ...args] = argv;
   if (basename(program) !== 'aws' || args.some((argument) => argument.startsWith('--endpoint-url'))) return argv;
@@ -73,7 +73,7 @@ function labVariables(lab: LabEntry, argv: readonly string[]): Record<string, st
     AWS_ACCOUNT_ID: accountId,
     AWS_EC2_METADATA_DISABLED: 'true',
     ...(lab.kubernetes ? kubernetesVariables(lab.name) : {}),
-    // No proxy of the outside is to be had there.
+    // No outside proxy is reachable there.
     NO_PROXY: '*',
     no_proxy: '*',
     FIREDRILL_LAB: lab.name,
@@ -81,7 +81,7 @@ function labVariables(lab: LabEntry, argv: readonly string[]): Record<string, st
   };
 }
 
-/** What kubectl remembers of a server it keeps by the server's name, and all labs' have the same: it goes with the lab. */
+/** kubectl caches by server name, which is the same in all labs: so the cache lives and dies with the lab. */
 const kubernetesVariables = (lab: string): Record<string, string> => ({
   KUBECONFIG: join(labFolder(lab), kubeconfigFile),
   KUBECACHEDIR: join(labFolder(lab), 'kubectl-cache'),

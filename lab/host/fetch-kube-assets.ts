@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import { kubePrograms } from '../kubernetes/assets/programs.ts';
 import { findProgram } from './requirements.ts';
 
-/** What is fetched where no Kubernetes is to be found. docs/decisions.md says why this one. */
+/** The release that is fetched when no Kubernetes is found. docs/decisions.md explains the choice. */
 export const usualRelease: Release = { version: '1.34.3', condaMegabytes: 62 };
 const releases = 'https://dl.k8s.io/release/';
 const architectures: Partial<Record<NodeJS.Architecture, string>> = { x64: 'amd64', arm64: 'arm64' };
@@ -21,11 +21,11 @@ export interface Release {
 
 export interface Fetching {
   readonly release?: Release;
-  /** Where the programs go. What is there already is replaced. */
+  /** Where the programs go. Existing ones are replaced. */
   readonly folder: string;
   readonly say: (line: string) => void;
   readonly signal?: AbortSignal | undefined;
-  /** Where the releases of Kubernetes are; with a slash at its end. */
+  /** The base URL of Kubernetes releases, with a trailing slash. */
   readonly from?: string;
   /** null where it isn't installed. */
   readonly micromamba?: string | null;
@@ -34,7 +34,7 @@ export interface Fetching {
 /**
  * Fetches the programs of a master, from conda-forge or as Kubernetes releases them.
  *
- * @returns why each way failed; nothing when one didn't
+ * @returns why each source failed; nothing if one succeeded
  */
 export async function fetchKubeAssets({ release = usualRelease, folder, say, signal, from = releases, micromamba = findProgram('micromamba') ?? null }: Fetching): Promise<string[]> {
   const problems: string[] = [];
@@ -44,7 +44,7 @@ export async function fetchKubeAssets({ release = usualRelease, folder, say, sig
   ];
   for (const [what, fetchInto] of ways) {
     await mkdir(dirname(folder), { recursive: true, mode: 0o700 });
-    // Beside its place, so that it can be moved there, and no lab finds half a program.
+    // Next to its destination, so that it can be moved there atomically and no lab finds half a program.
     const coming = await mkdtemp(`${folder}-coming-`);
     try {
       const found = await fetchInto(coming);
@@ -67,7 +67,7 @@ async function fromConda({ release, micromamba, coming, folder, say, signal }: W
   if (micromamba === null) throw new Error('micromamba is not installed');
   say(`fetching Kubernetes ${release.version} from conda-forge (${release.condaMegabytes} MB) into ${folder}`);
   const environment = join(coming, 'environment');
-  // A root of its own: what else is in the package isn't kept in the user's cache. The other packages are a node's programs.
+  // A separate root keeps the rest of the package out of the user's cache. The other packages are a node's programs.
   const args = ['create', '--yes', '--quiet', '--no-rc', '--root-prefix', join(coming, 'root'), '--prefix', environment];
   await promisify(execFile)(micromamba, [...args, '--override-channels', '--channel', 'conda-forge', '--no-deps', `kubernetes-server=${release.version}`], { signal });
   return join(environment, 'bin');
@@ -90,12 +90,12 @@ async function fromReleases({ release, from, coming, folder, say, signal }: Way 
     const hash = createHash('sha512');
     const counted = Readable.fromWeb(body!).on('data', (part: Buffer) => void hash.update(part));
     await pipeline(counted, createWriteStream(join(coming, program), { mode: 0o755 }));
-    if (hash.digest('hex') !== published) throw new Error(`${program} is not what its published SHA-512 says`);
+    if (hash.digest('hex') !== published) throw new Error(`${program} does not match its published SHA-512`);
   }
   return coming;
 }
 
-/** In one line: what a program wrote to its standard error last, or why nothing was reached. */
+/** In one line: a program's last line on standard error, or why the connection failed. */
 function reasonOf(error: unknown): string {
   const { message, stderr, cause } = error as Error & { stderr?: string };
   const said = stderr?.trim().split('\n').at(-1);

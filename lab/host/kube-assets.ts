@@ -12,13 +12,13 @@ const answerWithinMs = 20_000;
 export interface Wanted extends Pick<Fetching, 'say' | 'signal' | 'from' | 'micromamba'> {
   /** The folder that the user names, relative to the working folder, or absolute. */
   readonly folder?: string | undefined;
-  /** Other folders than those where programs are. */
+  /** Overrides the folders that are searched for programs. */
   readonly path?: string;
 }
 
 /**
- * Where the programs are that a master of Kubernetes runs: in the folder that the user names, else in that of
- * `KUBEBUILDER_ASSETS`, else on the PATH, else in the user's cache, into which they are fetched when they are nowhere.
+ * Finds the programs that a Kubernetes master runs: in the folder that the user names, else in
+ * `KUBEBUILDER_ASSETS`, else on the PATH, else in the user's cache, where they are fetched to if they aren't found.
  *
  * @throws LabError that says what is wrong with a folder that was named, or what to put where
  */
@@ -38,7 +38,7 @@ export async function findKubeAssets({ folder, path = programPath, ...fetching }
   );
 }
 
-/** The first that has all programs, of a release that works; others are of no concern. */
+/** The first folder with all programs of a supported release; the others are ignored. */
 function findFolder(folders: readonly string[]): KubeAssets | undefined {
   for (const folder of folders) {
     if (!kubePrograms.every((program) => canRun(join(folder, program)))) continue;
@@ -48,7 +48,7 @@ function findFolder(folders: readonly string[]): KubeAssets | undefined {
   return undefined;
 }
 
-/** For envtest, the variable names a folder with an API server and nothing that works on its objects: it isn't meant for the lab. */
+/** For envtest, the variable names a folder with an API server and no controllers: it isn't meant for the lab. */
 const isOfEnvtest = (folder: string): boolean =>
   kubePrograms.every((program) => canRun(join(folder, program)) === (program === 'kube-apiserver'));
 
@@ -81,7 +81,7 @@ function askAll(folder: string): { version: string; problems: string[] } {
   const [apiServer] = versions;
   const problems = versions.flatMap(({ program, version, minor, problem }) => {
     if (problem !== undefined) return named(program, problem);
-    if (minor < oldestMinor) return named(program, `is ${version}, and 1.${oldestMinor} is the oldest that works`);
+    if (minor < oldestMinor) return named(program, `is ${version}, and 1.${oldestMinor} is the oldest supported`);
     return minor > apiServer!.minor ? named(program, `is ${version}, newer than kube-apiserver (${apiServer!.version})`) : [];
   });
   return { version: apiServer!.version, problems };
@@ -90,11 +90,11 @@ function askAll(folder: string): { version: string; problems: string[] } {
 function folderAt(folder: string): string {
   const found = statSync(folder, { throwIfNoEntry: false });
   if (!found) throw refusal(folder, ['there is no such folder']);
-  if (!found.isDirectory()) throw refusal(folder, ['it is no folder']);
+  if (!found.isDirectory()) throw refusal(folder, ['it is not a folder']);
   return realpathSync(folder);
 }
 
-/** Why a program can't be started, as far as its file tells. */
+/** Why a program can't be started, judging by its file. */
 function obstacle(path: string): string | undefined {
   const found = statSync(path, { throwIfNoEntry: false });
   if (found === undefined) return 'is missing';
@@ -114,7 +114,7 @@ interface Answer {
   readonly problem?: string;
 }
 
-/** Asks a program for its version: all of Kubernetes' answer with one line, such as `Kubernetes v1.33.1`. */
+/** Asks a program for its version: all Kubernetes programs answer with one line, such as `Kubernetes v1.33.1`. */
 function askVersion(path: string): Answer {
   const { error, status, stdout, stderr } = spawnSync(path, ['--version'], { encoding: 'utf8', timeout: answerWithinMs, stdio: ['ignore', 'pipe', 'pipe'] });
   const unknown = { version: '', minor: NaN };
@@ -122,8 +122,8 @@ function askVersion(path: string): Answer {
   const [, version = ''] = /^Kubernetes (v\S+)$/m.exec(stdout) ?? [];
   const minor = minorOf(version);
   if (!Number.isNaN(minor)) return { version, minor };
-  const said = (stdout.trim() || stderr.trim() || `nothing, and ended with ${status}`).split('\n')[0]!.slice(0, 100);
-  return { ...unknown, problem: `is not of Kubernetes 1: asked for its --version it said "${said}"` };
+  const said = (stdout.trim() || stderr.trim() || `nothing, and exited with ${status}`).split('\n')[0]!.slice(0, 100);
+  return { ...unknown, problem: `is not a Kubernetes 1 program: its --version printed "${said}"` };
 }
 
 const listed = kubePrograms.join(', ');

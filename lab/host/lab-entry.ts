@@ -5,9 +5,9 @@ export interface LabEntry {
   readonly name: string;
   readonly timing: string;
   readonly kubernetes: boolean;
-  /** Its etcd wants a user and a password. */
+  /** Its etcd requires a user and a password. */
   readonly etcdAuth?: boolean;
-  /** The lab's first process: its namespaces are the world's. Its end is the lab's end. */
+  /** The lab's first process: its namespaces are the world's. The lab ends with it. */
   readonly process: ProcessRef;
   readonly createdAt: string;
   /** The environment file that was written for it; undefined while it comes up. */

@@ -3,9 +3,9 @@ import { accessSync, constants, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { LabError, systemCode } from '../errors.ts';
 
-/** The etcd that a lab's members run in the place of the system's. */
+/** The etcd that a lab's members run instead of the system's. */
 export interface EtcdProgram {
-  /** By its own path, outside of the lab. */
+  /** Its real path, outside the lab. */
   readonly etcd: string;
   /** The etcdctl beside it; null where there is none, and the system's is used. */
   readonly etcdctl: string | null;
@@ -16,13 +16,13 @@ export interface EtcdProgram {
 interface Kind {
   readonly name: string;
   readonly option: string;
-  /** What it answers to `--version`: the version, its first and its second number. */
+  /** Matches its `--version` output: the version, its major and its minor number. */
   readonly says: RegExp;
   readonly oldest: readonly [major: number, minor: number];
 }
 
 const answerWithinMs = 20_000;
-/** Before 3.4, the gateway that the lab asks was at another path. */
+/** Before 3.4, the gateway that the lab uses was at another path. */
 const anEtcd: Kind = { name: 'etcd', option: '--etcd takes an etcd', says: /^etcd Version: ((\d+)\.(\d+)\.[\w.+-]+)$/m, oldest: [3, 4] };
 const aNatsServer: Kind = { name: 'nats-server', option: '--nats takes a nats-server', says: /^nats-server: v((\d+)\.(\d+)\.[\w.+-]+)$/m, oldest: [2, 9] };
 
@@ -34,18 +34,18 @@ const aNatsServer: Kind = { name: 'nats-server', option: '--nats takes a nats-se
  */
 export function checkEtcd(path: string): EtcdProgram {
   const { program: etcd, version } = check(path, anEtcd);
-  // Beside the name that was given first: a link may lead to a folder where each program has one of its own.
+  // Look next to the given name first: a link may lead to a layout where each program has its own folder.
   const etcdctl = [path, etcd].map((each) => join(dirname(each), 'etcdctl')).find((each) => obstacle(each) === undefined);
   return { etcd, etcdctl: etcdctl === undefined ? null : realpathSync(etcdctl), version };
 }
 
-/** The same for the server of events. @returns its own path */
+/** The same for the event broker. @returns its real path */
 export const checkNats = (path: string): string => check(path, aNatsServer).program;
 
-/** With an older one, an event that was under way when a broker hung may never reach a consumer. */
+/** With an older one, an event that was in flight when a broker hung may never reach a consumer. */
 const firstSureNats = 11;
 
-/** @returns the version of a nats-server that may skip events; undefined for one that doesn't, or doesn't tell */
+/** @returns the version of a nats-server that may skip events; undefined for one that doesn't, or doesn't report its version */
 export function outdatedNats(program: string): string | undefined {
   const [, version, major, minor] = aNatsServer.says.exec(askVersion(program).stdout ?? '') ?? [];
   return Number(major) === 2 && Number(minor) < firstSureNats ? version : undefined;
@@ -62,14 +62,14 @@ function check(path: string, kind: Kind): { program: string; version: string } {
   if (error) throw refusal(path, kind, `it can't be run here: ${error.message}`);
   const [, version = '', major, minor] = says.exec(stdout) ?? [];
   if (version === '') {
-    const said = (stdout.trim() || stderr.trim() || `nothing, and ended with ${status}`).split('\n')[0]!.slice(0, 100);
-    throw refusal(path, kind, `it is not ${name}: asked for its --version it said "${said}"`);
+    const said = (stdout.trim() || stderr.trim() || `nothing, and exited with ${status}`).split('\n')[0]!.slice(0, 100);
+    throw refusal(path, kind, `it is not ${name}: its --version printed "${said}"`);
   }
-  if (Number(major) !== oldest[0] || Number(minor) < oldest[1]) throw refusal(path, kind, `it is ${name} ${version}, and ${oldest.join('.')} is the oldest that works`);
+  if (Number(major) !== oldest[0] || Number(minor) < oldest[1]) throw refusal(path, kind, `it is ${name} ${version}, and ${oldest.join('.')} is the oldest supported`);
   return { program, version };
 }
 
-/** Why a program can't be started, as far as its file tells. */
+/** Why a program can't be started, judging by its file. */
 function obstacle(path: string): string | undefined {
   const found = statSync(path, { throwIfNoEntry: false });
   if (found === undefined) return 'there is no such file';
@@ -84,4 +84,4 @@ function obstacle(path: string): string | undefined {
 }
 
 const refusal = (path: string, { name, option, oldest }: Kind, problem: string): LabError =>
-  new LabError('bad-program', `the lab can't run ${path} as its ${name}: ${problem}\n${option} ${oldest.join('.')} or newer; without it, the lab runs the one that is installed`);
+  new LabError('bad-program', `the lab can't run ${path} as its ${name}: ${problem}\n${option} ${oldest.join('.')} or newer; without it, the lab runs the installed one`);

@@ -11,12 +11,12 @@ import type { LabEntry } from './lab-entry.ts';
 /** Where this user's labs are kept track of. Created when missing; nobody else may look into it. */
 export function runtimeFolder(): string {
   const { FIREDRILL_RUNTIME_DIR: own, XDG_RUNTIME_DIR: xdg } = process.env;
-  // A lab's own users see this user as 0; the variable keeps the folder what it is outside.
+  // A lab's own users see this user as 0; the variable keeps the folder the same as outside.
   const folder = own ?? (xdg !== undefined && belongsToUs(statSync(xdg, { throwIfNoEntry: false })) ? join(xdg, 'firedrill') : `/tmp/firedrill-${process.getuid?.() ?? 0}`);
   if (!lstatSync(folder, { throwIfNoEntry: false })) mkdirSync(folder, { recursive: true, mode: 0o700 });
   const found = lstatSync(folder);
   if (!belongsToUs(found) || (found.mode & 0o077) !== 0) {
-    throw new LabError('taken', `${folder} must be a folder that belongs to you alone (mode 0700), and no link; remove it, or set FIREDRILL_RUNTIME_DIR`);
+    throw new LabError('taken', `${folder} must be a folder that belongs to you alone (mode 0700), and not a link; remove it, or set FIREDRILL_RUNTIME_DIR`);
   }
   return folder;
 }
@@ -31,7 +31,7 @@ const canBeName = (name: string): boolean => /^[a-z0-9][a-z0-9-]{0,30}$/.test(na
 /** @throws LabError when this can't be the name of a lab */
 export function checkName(name: string): void {
   if (canBeName(name)) return;
-  throw new LabError('bad-name', `"${name}" can't be the name of a lab; use up to 31 small letters, digits and dashes`);
+  throw new LabError('bad-name', `"${name}" can't be the name of a lab; use up to 31 lowercase letters, digits and dashes`);
 }
 
 export const labFolder = (name: string): string => join(runtimeFolder(), name);
@@ -55,7 +55,7 @@ export function requireLab(name: string): LabEntry {
   const entry = findLab(name);
   if (entry) return entry;
   const others = listLabs().map((each) => each.name);
-  const which = others.length > 0 ? `up are: ${others.join(', ')}` : 'none is up';
+  const which = others.length > 0 ? `running labs: ${others.join(', ')}` : 'none is up';
   const flag = name === 'lab' ? '' : ` --lab ${name}`;
   throw new LabError('not-up', `lab ${name} is not up (${which}); start it with: firedrill lab up${flag}`);
 }
@@ -79,7 +79,7 @@ function readEntry(folder: string): LabEntry | undefined {
 }
 
 /**
- * Takes the name: at first for the process that makes the lab, later ({@link writeEntry}) for the lab itself.
+ * Claims the name: first for the process that makes the lab, later ({@link writeEntry}) for the lab itself.
  *
  * @throws LabError when a lab of this name is up or coming up
  */
@@ -105,7 +105,7 @@ function alreadyUp(entry: LabEntry): LabError {
   const flag = entry.name === 'lab' ? '' : ` --lab ${entry.name}`;
   return new LabError(
     'already-up',
-    `lab ${entry.name} is up already, since ${entry.createdAt}; use it, end it with "firedrill lab down${flag}", or choose another name with --lab`,
+    `lab ${entry.name} is already up, since ${entry.createdAt}; use it, stop it with "firedrill lab down${flag}", or choose another name with --lab`,
   );
 }
 

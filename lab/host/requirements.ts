@@ -27,18 +27,18 @@ export function findProgram(name: string): string | undefined {
   return programPath.split(delimiter).map((folder) => join(folder, name)).find(canRun);
 }
 
-/** Whether a file is there, as far as this user may look, and may be run. */
+/** Whether a file exists, is visible to this user, and is executable. */
 export function canRun(path: string): boolean {
   try {
     accessSync(path, constants.X_OK);
     return true;
   } catch {
-    // Missing, or not to be run by this user: another folder may have it.
+    // Missing, or not executable by this user: another folder may have it.
     return false;
   }
 }
 
-/** What is asked of the system; tests put another one in its place. */
+/** What is asked of the system; tests replace it. */
 export interface System {
   readonly platform: string;
   has(program: string): boolean;
@@ -84,7 +84,7 @@ export function checkRequirements(system: System = thisSystem, brought: readonly
   }
   const refusal = system.tryNamespaces();
   if (refusal !== undefined) {
-    throw new LabError('no-namespaces', `this user may not make the namespaces that a lab is made of: ${refusal}\n${namespaceAdvice(system)}`);
+    throw new LabError('no-namespaces', `this user is not allowed to create the namespaces that a lab needs: ${refusal}\n${namespaceAdvice(system)}`);
   }
 }
 
@@ -101,7 +101,7 @@ function namespaceAdvice(system: System): string {
     return forbidding.map(([name, bad, good]) => `${name} is ${bad} here; as root: sysctl -w ${name}=${good}`).join('\n');
   }
   return (
-    `the settings that decide are ${settings.map(([name]) => name).join(', ')}; a container has to be started with ` +
+    `the relevant settings are ${settings.map(([name]) => name).join(', ')}; a container has to be started with ` +
     '--privileged, or with a seccomp profile that allows unshare and mount'
   );
 }

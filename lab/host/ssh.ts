@@ -5,7 +5,7 @@ import { sshConfigFile, sshFolder } from '../world/config.ts';
 import { findProgram } from './requirements.ts';
 
 /**
- * Makes the keys of a lab's machines. An SSH server wants users and groups besides root, which only root can give to a namespace.
+ * Makes the keys of a lab's machines. An SSH server needs users and groups besides root, which only root can give to a namespace.
  *
  * @param folder the lab's own
  * @returns the path of the server's program; null where machines have none

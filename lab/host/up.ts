@@ -27,21 +27,21 @@ import { warningsOf } from './warnings.ts';
 export interface LabUpOptions {
   readonly name: string;
   readonly timing?: Timing['name'];
-  /** With a Kubernetes cluster on machines of its own; without, when not given. */
+  /** With a Kubernetes cluster on machines of its own; off by default. */
   readonly kubernetes?: boolean;
-  /** With the specimen on it: linkerd on each worker, and six services that call one another through it. Brings Kubernetes along. */
+  /** With the specimen on it: linkerd on each worker, and six services that call one another through it. Implies Kubernetes. */
   readonly specimen?: boolean;
-  /** With three brokers, over which services of the specimen publish and consume events. Brings the specimen along. */
+  /** With three brokers, over which services of the specimen publish and consume events. Implies the specimen. */
   readonly events?: boolean;
-  /** A folder with the programs of a Kubernetes release, which masters run; they are looked for or fetched, when not given. */
+  /** A folder with the programs of a Kubernetes release, which masters run; by default they are searched for or fetched. */
   readonly kubeAssets?: string | undefined;
-  /** With a VPC that has IPv6 as well, as far as calls of the API tell. */
+  /** With IPv6 in the VPC, at the API level only. */
   readonly ipv6?: boolean;
-  /** The etcd that its members run; the one that is installed, when not given. */
+  /** The etcd that its members run; the installed one by default. */
   readonly etcd?: string | undefined;
-  /** With an etcd that wants a user and a password. */
+  /** With an etcd that requires a user and a password. */
   readonly etcdAuth?: boolean;
-  /** The nats-server that its brokers run; the one that is installed, when not given. */
+  /** The nats-server that its brokers run; the installed one by default. */
   readonly nats?: string | undefined;
   /** Where the environment file goes; `environments/lab.yaml` below the working folder for the lab named "lab". */
   readonly environmentFile?: string;
@@ -79,7 +79,7 @@ export async function makeLab(options: LabUpOptions): Promise<RunningLab> {
   const etcd = options.etcd === undefined ? null : checkEtcd(options.etcd);
   if (options.nats !== undefined && !events) throw new LabError('bad-program', `--nats ${options.nats} is for a lab with events; give --events as well`);
   const nats = options.nats === undefined ? null : checkNats(options.nats);
-  if (etcdAuth && kubernetes) throw new LabError('bad-program', '--etcd-auth is for a lab without Kubernetes: API servers know no password for etcd');
+  if (etcdAuth && kubernetes) throw new LabError('bad-program', "--etcd-auth is for a lab without Kubernetes: API servers can't log in to etcd with a password");
   checkRequirements(undefined, [...(etcd ? ['etcd'] : []), ...(nats ? ['nats-server'] : [])], events);
   const assets = await assetsFor(options, kubernetes, onProgress);
   const missing = assets && missingWith(assets);
@@ -123,7 +123,7 @@ export async function makeLab(options: LabUpOptions): Promise<RunningLab> {
   }
 }
 
-/** Members that have just begun to want a password may take seconds, on a busy machine, until they say which cluster they are. */
+/** On a busy machine, members that have just enabled auth may take seconds to report their cluster id. */
 async function wholeStatus(name: string, signal: AbortSignal | undefined): Promise<LabStatus> {
   for (let tries = 1; ; tries += 1) {
     const status = await askLab<LabStatus>(name, '/status');
@@ -175,7 +175,7 @@ function startWorld(entry: LabEntry, chosen: Pick<WorldConfig, 'specimen' | 'eve
         ...(hasUsers ? onceMapped : []), process.execPath, '--disable-warning=ExperimentalWarning', program, JSON.stringify(config)],
       {
         stdio: ['pipe', log, log],
-        // A session of its own: Ctrl-C in the terminal is for the one who made the lab, not for the lab.
+        // A session of its own: Ctrl-C in the terminal is for the lab's creator, not for the lab.
         detached: true,
         cwd: '/',
         env: { PATH: programPath, HOME: '/root', LANG: 'C.UTF-8', ...compileCache() },
@@ -199,7 +199,7 @@ async function refOf(world: ChildProcess): Promise<ProcessRef> {
   }
   world.stdin?.on('error', () => {});
   const ref = processRef(world.pid);
-  if (!ref) throw new LabError('start-failed', 'the lab ended as soon as it began');
+  if (!ref) throw new LabError('start-failed', 'the lab ended as soon as it started');
   return ref;
 }
 
@@ -223,7 +223,7 @@ async function comeUp(name: string, world: ChildProcess, onProgress: (line: stri
     }
     throw new LabError('start-failed', `lab ${name} stopped reporting while it came up\n${logTail(name)}`);
   } catch (error) {
-    if (signal?.aborted) throw new LabError('interrupted', `interrupted; lab ${name} is taken down again, and nothing of it is left`);
+    if (signal?.aborted) throw new LabError('interrupted', `interrupted; lab ${name} was taken down, and nothing of it is left`);
     // A lab that dies is first noticed by its silence, then by the end of its process.
     if (error instanceof LabError && error.code === 'not-up') await Promise.race([once(world, 'exit'), wait(2_000)]);
     if (died.signal.aborted) throw new LabError('start-failed', `lab ${name} ended while it came up\n${logTail(name)}`);

@@ -5,8 +5,8 @@ import { apiHost, mesh } from './names.ts';
 import type { ClusterSecrets } from './secrets.ts';
 
 /**
- * The proxy before the API servers. It ends TLS and passes the bytes on unchanged, so clients talk to kube-apiserver itself, in
- * HTTP/1.1 or HTTP/2. Under `stale-watch` and `mesh-stale-endpoints` it keeps watches open and passes nothing of them on, until the
+ * The proxy in front of the API servers. It terminates TLS and passes the bytes on unchanged, so clients talk to kube-apiserver itself, in
+ * HTTP/1.1 or HTTP/2. Under `stale-watch` and `mesh-stale-endpoints` it keeps watches open and forwards none of their events, until the
  * sabotage is switched off.
  */
 export function createApiProxy(secrets: Pick<ClusterSecrets, 'ca' | 'serverKey' | 'serverCertificate'>, sabotage: Pick<SabotageRegistry, 'isOn' | 'onChange'>): LoadBalancerOptions['relay'] {
@@ -14,7 +14,7 @@ export function createApiProxy(secrets: Pick<ClusterSecrets, 'ca' | 'serverKey' 
   const trusting = createSecureContext({ ca: secrets.ca });
 
   function join(front: TLSSocket, back: TLSSocket): void {
-    /** The head of the latest request. In HTTP/2, watches share a connection with all else: it falls silent as a whole. */
+    /** The head of the latest request. In HTTP/2, watches share a connection with everything else: it goes silent as a whole. */
     let request = '';
     let hasAnswered = false;
     const isSilent = (): boolean => {

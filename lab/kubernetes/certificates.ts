@@ -22,9 +22,9 @@ const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 const oneDayMs = 86_400_000;
 
 /**
- * Makes a certificate authority and a certificate of it for the API servers of a cluster. The authority's key is thrown away.
+ * Makes a certificate authority and issues a certificate for the API servers of a cluster. The authority's key is thrown away.
  *
- * @param names what the servers are reached under, host names and addresses
+ * @param names the servers' host names and addresses
  */
 export async function createClusterCertificates(names: readonly string[], nowMs: number = Date.now()): Promise<ClusterCertificates> {
   cryptoProvider.set(webcrypto);

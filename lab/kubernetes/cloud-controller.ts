@@ -34,7 +34,7 @@ export async function runCloudController(controller: CloudController): Promise<n
   }
 }
 
-/** The scheduler places no pod whose claim is unbound. The volume is for its sake alone: kubelets keep a folder for each claim. */
+/** The scheduler won't place a pod with an unbound claim. The volume exists only to satisfy it: kubelets keep a folder for each claim. */
 async function provide({ metadata: { name, namespace, uid }, spec: { accessModes, resources, storageClassName } }: Claim, client: Client): Promise<void> {
   const spec = { accessModes, storageClassName, capacity: resources.requests, claimRef: { name, namespace, uid }, hostPath: { path: `${kubeletFolder}/claims/${namespace}/${name}` } };
   try {
@@ -64,7 +64,7 @@ export async function deleteIfGone({ metadata: { name, uid }, spec, status }: No
   }
 }
 
-/** As the AWS cloud provider has it: gone is what is terminated, or not known any more. */
+/** As in the AWS cloud provider: an instance is gone when it is terminated or no longer known. */
 export function isGoneFromEc2(region: string): CloudController['isGone'] {
   const ec2: QueryApi = { endpoint: `http://ec2.${region}.amazonaws.com`, service: 'ec2', version: apiVersions.ec2, region };
   return async (instanceId) => {

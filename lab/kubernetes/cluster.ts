@@ -13,7 +13,7 @@ export interface ClusterStatus {
   readonly whole: boolean;
   readonly nodes: readonly NodeGlance[];
   readonly pods: readonly PodGlance[];
-  /** Why it isn't whole. */
+  /** Why it isn't healthy. */
   readonly trouble: string | null;
 }
 
@@ -33,12 +33,12 @@ export interface PodGlance {
   readonly phase: string;
   readonly ready: boolean;
   readonly terminating: boolean;
-  /** The picture of a static pod. */
+  /** The mirror of a static pod. */
   readonly mirror: boolean;
 }
 
 /**
- * Looks at the cluster through its API. Never throws: an API that doesn't answer is what it tells.
+ * Looks at the cluster through its API. Never throws: an API that doesn't answer is reported in the result.
  *
  * @param specimens what it has from the start
  */
@@ -53,7 +53,7 @@ export async function clusterStatus(client: Client, specimens: readonly Specimen
   }
 }
 
-/** The version that the API server says of itself; null when it doesn't answer. */
+/** The version that the API server reports; null when it doesn't answer. */
 export async function apiServerVersion(client: Client): Promise<string | null> {
   try {
     const { gitVersion } = (await client.raw('GET', '/version')) as { gitVersion?: string };
@@ -114,7 +114,7 @@ function podGlance(pod: Pod): PodGlance {
   };
 }
 
-/** Makes the specimen workloads where they are missing. @throws when the API doesn't let it */
+/** Makes the specimen workloads where they are missing. @throws when the API refuses */
 export async function makeSpecimens(client: Client, specimens: readonly Specimen[]): Promise<void> {
   for (const { resource, object } of specimens) {
     try {

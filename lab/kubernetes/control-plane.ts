@@ -19,7 +19,7 @@ import { apiPort, clusterTimings, serviceCidr } from './names.ts';
 import { readSecrets } from './secrets.ts';
 import { followSwitches } from './switches.ts';
 
-// Loaded and compiled for the machines, which is all that was asked for.
+// Only loads and compiles the program, for the machines.
 if (process.argv[2] === '--check') process.exit(0);
 
 const [, , profile, version = ''] = process.argv;
@@ -55,7 +55,7 @@ async function untilReady(client: Client): Promise<void> {
 }
 
 const audit = openAuditLog({ folder: paths.audit, name: hostname.split('.')[0]!, log });
-// One member in each zone, and each master others: an API server opens a connection for each resource to each member that it knows.
+// One member per zone, different for each master: an API server opens a connection per resource to each member that it knows.
 const turn = zones.findIndex(({ name }) => name === zone);
 const etcd = zones.map((each) => members.filter((member) => member.zone.name === each.name)[turn]!.clientUrl);
 keep('kube-apiserver', apiServerFlags({ ...timing, minor: minorOf(version), etcd, address, port: apiPort, serviceCidr }), {

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 
-/** A load balancer for TCP, as AWS's: it knows which targets answer, and lets go of those that don't. */
+/** A load balancer for TCP, like AWS's: it knows which targets answer, and drops those that don't. */
 export interface LoadBalancer {
   /** The addresses that get connections now. */
   healthy(): string[];
@@ -21,7 +21,7 @@ export interface LoadBalancerOptions {
   readonly relay: (client: Socket, server: Socket) => void;
 }
 
-/** So many failed checks in a row make a target unhealthy. */
+/** This many failed checks in a row make a target unhealthy. */
 const threshold = 2;
 const answerWithinMs = 1_000;
 
@@ -34,7 +34,7 @@ interface Target {
   readonly connections: Set<Socket>;
 }
 
-/** Listens and forwards bytes. A connection whose target is unhealthy or gone is closed, so that who holds it hears of it. */
+/** Listens and forwards bytes. A connection whose target is unhealthy or gone is closed, so that the client notices. */
 export async function startLoadBalancer({ host, port, targetPort, targets, checkEveryMs, isReady, relay }: LoadBalancerOptions): Promise<LoadBalancer> {
   const known = new Map<string, Target>();
   let next = 0;

@@ -11,7 +11,7 @@ export interface MachineIdentity {
   readonly region: string;
 }
 
-/** Asks the metadata service until it answers: a machine boots before the network it needs is whole. */
+/** Asks the metadata service until it answers: a machine boots before the network it needs is ready. */
 export async function machineIdentity(log: (line: string) => void): Promise<MachineIdentity> {
   const patiently = async (path: string): Promise<string> => {
     for (;;) {

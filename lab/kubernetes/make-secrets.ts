@@ -3,13 +3,13 @@ import { createClusterCertificates } from './certificates.ts';
 import { apiAddress, apiHost, clusterDomain, users, type ClusterUser } from './names.ts';
 import type { ClusterSecrets } from './secrets.ts';
 
-/** By what API servers are called: through the load balancer, on their own machine, and by pods. */
+/** The names of the API servers: through the load balancer, on their own machine, and from pods. */
 const serverNames = [
   ...[apiHost, `*.${clusterDomain}`, 'localhost', 'kubernetes', 'kubernetes.default', 'kubernetes.default.svc'],
   ...[apiAddress, '127.0.0.1', '172.20.0.1'],
 ];
 
-/** An authority of the cluster's own, a certificate for its servers, and a token for each of its parts. */
+/** The cluster's own CA, a certificate for its servers, and a token for each of its components. */
 export async function makeSecrets(): Promise<ClusterSecrets> {
   const { ca, cert, key } = await createClusterCertificates(serverNames);
   return {

@@ -1,10 +1,10 @@
-/** What the lab's Kubernetes is called, where it stands, and how fast its clocks go. */
+/** What the lab's Kubernetes is called, its addresses, and its timings. */
 import type { Timing } from '../hypervisor.ts';
 import { region } from '../names.ts';
 
 export const clusterDomain = `k8s.${region}.i.lab.example.com`;
 
-/** The one address of the API: a load balancer before the masters. */
+/** The one address of the API: a load balancer in front of the masters. */
 export const apiHost = `api.${clusterDomain}`;
 export const apiAddress = '10.200.0.20';
 export const apiPort = 6443;
@@ -12,7 +12,7 @@ export const apiUrl = `https://${apiHost}:${apiPort}`;
 
 /**
  * Where a kubelet serves logs (`/containerLogs/<namespace>/<pod>/<container>`) and exec (`/exec/…`, WebSocket
- * v5.channel.k8s.io and v4), over HTTPS with a certificate that is nobody's: callers don't check it, and need no token.
+ * v5.channel.k8s.io and v4), over HTTPS with a certificate that isn't issued for it: callers don't check it, and need no token.
  */
 export const kubeletPort = 10_250;
 
@@ -30,7 +30,7 @@ export const workerType = 'm4.4xlarge';
 
 export const leaseNamespace = 'kube-node-lease';
 
-/** The users of the cluster's own parts. Their tokens are made anew for each lab. */
+/** The users of the cluster's own parts. Their tokens are generated afresh for each lab. */
 export const users = {
   /** What the kubeconfig of `lab exec` and of drills holds. */
   admin: { name: 'lab-admin', groups: ['system:masters'] },
@@ -52,7 +52,7 @@ export interface ClusterTiming {
   /** Without a sign of life for this long a Node's conditions are Unknown. */
   readonly monitorGraceMs: number;
   readonly monitorPeriodMs: number;
-  /** Between two nodes of one zone that are given up. */
+  /** The interval between evictions of two nodes in one zone. */
   readonly evictionSpacingMs: number;
   /** How controller managers and schedulers elect their leaders. One that is cut off gives up before nodes could seem silent to it. */
   readonly election: { readonly leaseMs: number; readonly renewDeadlineMs: number; readonly retryMs: number };
@@ -60,7 +60,7 @@ export interface ClusterTiming {
   readonly cloudPeriodMs: number;
   /** Whether the cloud controller deletes a node's pods with it. Kubernetes takes 40 to 60 s for that, and has no flag for it. */
   readonly collectsPods: boolean;
-  /** How long pods stay on a Node that is not ready or unreachable, when they don't say so themselves. */
+  /** How long pods stay on a Node that is not ready or unreachable, unless they set their own toleration. */
   readonly defaultTolerationSeconds: number;
   /** The first pause before a container that ended is started again; it doubles up to {@link longestBackoffMs}. */
   readonly backoffMs: number;
@@ -69,7 +69,7 @@ export interface ClusterTiming {
   readonly addressCooldownMs: number;
 }
 
-/** Any faster, and a busy computer takes nodes for lost: their pods start again elsewhere, which keeps it busy. */
+/** Any faster, and a busy computer marks nodes as lost: their pods start again elsewhere, which keeps it busy. */
 export const clusterTimings: Readonly<Record<Timing['name'], ClusterTiming>> = {
   fast: {
     leaseRenewMs: 2_000,

@@ -12,14 +12,14 @@ import { apiUrl, clusterTimings, kubeletPort } from './names.ts';
 import { readSecrets } from './secrets.ts';
 import { allTexts, apiVersions, firstText, query, type QueryApi } from '../query.ts';
 
-// Loaded and compiled for the machines, which is all that was asked for.
+// Only loads and compiles the program, for the machines.
 if (process.argv[2] === '--check') process.exit(0);
 
 const timing = clusterTimings[process.argv[2] === 'aws' ? 'aws' : 'fast'];
 const log = (line: string): void => void process.stdout.write(`kubelet: ${line}\n`);
 const secrets = readSecrets();
 
-/** Repeats until it works: a machine boots before the network it needs is whole. */
+/** Repeats until it works: a machine boots before the network it needs is ready. */
 async function patiently<T>(what: string, work: () => Promise<T>): Promise<T> {
   for (;;) {
     try {

@@ -55,7 +55,7 @@ export interface LabelSelector {
   matchExpressions?: LabelSelectorRequirement[];
 }
 
-/** A condition in a status; which of the times a kind has differs. */
+/** A condition in a status; its time fields differ by kind. */
 export interface Condition {
   type: string;
   status: 'True' | 'False' | 'Unknown';
@@ -179,7 +179,7 @@ export interface ContainerStatus {
   started?: boolean;
   /** The requests that its kubelet has set aside for it. */
   allocatedResources?: Record<string, string>;
-  /** What it is held to now. */
+  /** The resources that are enforced now. */
   resources?: ResourceRequirements;
 }
 

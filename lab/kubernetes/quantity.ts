@@ -26,7 +26,7 @@ export function podRequests(spec: PodSpec): Record<string, number> {
   return total;
 }
 
-/** What is asked for by pods that have a place, together. */
+/** The total requests of the pods that are scheduled. */
 export function sumRequests(pods: readonly Pod[]): Record<string, number> {
   const total: Record<string, number> = {};
   for (const { spec } of pods) for (const [name, value] of Object.entries(podRequests(spec))) total[name] = (total[name] ?? 0) + value;

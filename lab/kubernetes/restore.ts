@@ -28,7 +28,7 @@ const systemNamespaces = ['default', 'kube-system', 'kube-public', 'kube-node-le
 const ownedByCluster = ['ConfigMap kube-root-ca.crt', 'Service kubernetes'];
 
 /**
- * Gives a cluster back as it was at its start: nodes take pods, nothing is there that wasn't, and the specimens are what they
+ * Restores a cluster to its initial state: nodes take pods, extra objects are gone, and the specimens are as they
  * were. The controllers then repair the rest.
  *
  * @param specimens what it has from the start
@@ -61,7 +61,7 @@ export async function clearNamespaces(client: Client, specimens: readonly Specim
   return others.map(({ metadata }) => metadata.name);
 }
 
-/** Whatever keeps pods away goes; what the node's health asks for is the controllers' business. */
+/** Removes whatever keeps pods away; taints for the node's health are left to the controllers. */
 async function restoreNode(client: Client, node: Node): Promise<void> {
   const { unschedulable, taints = [] } = node.spec;
   const kept = taints.filter(({ key }) => /^node\.kubernetes\.io\/(not-ready|unreachable)$/.test(key));
@@ -74,7 +74,7 @@ async function clear(client: Client, resource: Resource, namespace: string, spec
     specimens.some((each) => each.resource === resource && each.object.metadata.namespace === namespace && each.object.metadata.name === name);
   for (const object of (await client.list(resource, { namespace })).items) {
     const { name, ownerReferences = [], finalizers = [], deletionTimestamp } = object.metadata;
-    // A finalizer of somebody who isn't there any more would hold it for ever.
+    // A finalizer whose controller is gone would hold it for ever.
     if (deletionTimestamp !== undefined && finalizers.length > 0) {
       await gone(client.patch(resource, { namespace, name }, 'merge', { metadata: { finalizers: null } }));
     }
@@ -85,7 +85,7 @@ async function clear(client: Client, resource: Resource, namespace: string, spec
 
 const isPod = (resource: Resource): boolean => resource === pods;
 
-/** Puts what a specimen was made from in the place of what it has become; what the server and controllers added stays. */
+/** Resets a specimen to its original manifest; what the server and controllers added stays. */
 async function restoreSpecimen(client: Client, { resource, object }: Specimen): Promise<void> {
   const { name, namespace } = object.metadata;
   for (;;) {
@@ -105,7 +105,7 @@ async function restoreSpecimen(client: Client, { resource, object }: Specimen): 
   }
 }
 
-/** A container that has ended again and again waits for minutes before it is started once more: a new pod doesn't. */
+/** A container in a crash loop waits minutes before its next start: a new pod doesn't. */
 async function endCrashing(client: Client, namespace: string): Promise<void> {
   for (const { metadata, status } of (await client.list(pods, { namespace })).items) {
     const isWaiting = status?.containerStatuses?.some(({ state }) => state?.waiting?.reason === 'CrashLoopBackOff');
@@ -113,7 +113,7 @@ async function endCrashing(client: Client, namespace: string): Promise<void> {
   }
 }
 
-/** What is not there any more, or was changed by somebody who takes care of it, is fine. */
+/** Ignores objects that are already gone, or were changed by their controller. */
 async function gone(work: Promise<unknown>): Promise<void> {
   try {
     await work;

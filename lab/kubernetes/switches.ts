@@ -2,7 +2,7 @@ import { request } from 'node:http';
 import { metadataAddress } from '../names.ts';
 import { pause } from './kubelet/pause.ts';
 
-/** Ways in which the lab was told to be wrong, as far as a machine of Kubernetes cares. */
+/** The lab's sabotage switches, as far as they concern a Kubernetes machine. */
 export interface Switches {
   isOn(name: string): boolean;
   close(): void;
@@ -10,12 +10,12 @@ export interface Switches {
 
 const retryMs = 1_000;
 
-/** Where a machine asks for them: beside its metadata, which no rule of the network keeps it from. */
+/** Where a machine asks for them: at the metadata service, which no network rule can block. */
 export const switchesPath = '/lab/sabotage';
 
 /**
  * Follows the lab's switches: the world writes a line with the names of all that are on, now and at each change. Out of band
- * of everything that is under test. While the world can't be asked, what was heard last holds.
+ * of everything that is under test. While the world is unreachable, the last known state applies.
  */
 export function followSwitches(log: (line: string) => void): Switches {
   const closing = new AbortController();

@@ -1,7 +1,7 @@
 import { defineResource } from './client/index.ts';
 import type { KubeObject, PodTemplate } from './objects.ts';
 
-/** What makes pods, and what leads to them, as far as the lab reads it. */
+/** Workloads and Services, as far as the lab reads them. */
 
 export interface Deployment extends KubeObject {
   spec: { replicas?: number; template: PodTemplate };

@@ -3,7 +3,7 @@ import { shop, workerCount } from './names.ts';
 import type { KubeObject } from './objects.ts';
 import { statefulSets } from './workload-objects.ts';
 
-/** A specimen object, and the resource that it is one of. */
+/** A specimen object, and its resource type. */
 export interface Specimen {
   readonly resource: Resource;
   readonly object: KubeObject & Readonly<Record<string, unknown>>;
@@ -15,7 +15,7 @@ export const disruptionBudgets = defineResource<KubeObject>('policy/v1', 'PodDis
 
 const { namespace, web, agent } = shop;
 
-/** Who answers is told to whoever asks. */
+/** Lets each pod identify itself in its responses. */
 const env = (port: number) => [
   { name: 'PORT', value: String(port) },
   ...[

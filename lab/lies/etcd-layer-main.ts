@@ -1,6 +1,6 @@
 /**
  * Runs in the network of a machine that hosts a member of etcd, in front of it. Arguments: the port to listen on, the lies.
- * Says `listening` when it does.
+ * Prints `listening` once it is.
  */
 import { clientPort } from '../names.ts';
 import { startEtcdLayer } from './etcd-layer.ts';

@@ -14,7 +14,7 @@ export interface EtcdLayerOptions {
 export interface EtcdLies {
   /** Reads are answered as they were a while ago. */
   readonly staleReads: boolean;
-  /** Watches leave out what happened now and then. */
+  /** Watches drop an event now and then. */
   readonly watchGap: boolean;
 }
 
@@ -25,16 +25,16 @@ export interface EtcdLayer {
 
 const preface = 'PRI * HTTP/2.0';
 const paths = { range: '/etcdserverpb.KV/Range', watch: '/etcdserverpb.Watch/Watch' } as const;
-/** An answer to the same question that is so old is given again. */
+/** A response to the same request from this long ago is replayed. */
 const pastMs = 500;
-/** Questions whose answers are remembered, and answers of each. */
+/** How many requests are remembered, and how many responses for each. */
 const remembered = { questions: 500, answers: 40 };
-/** Of the answers of watches that tell of something, one in so many is left out. */
+/** One in this many watch responses with events is dropped. */
 const leaveOutEvery = 7;
 
 /**
- * A layer in front of one member of etcd, as a proxy that somebody has put there: it hands everything on, and lies where it is
- * told to. HTTP/1, as of health checks, passes through as it is.
+ * A layer in front of one member of etcd, as a proxy that somebody has put there: it forwards everything, and lies where it is
+ * told to. HTTP/1, such as health checks, passes through as it is.
  */
 export async function startEtcdLayer({ host, port, target, lies }: EtcdLayerOptions): Promise<EtcdLayer> {
   const sockets = new Set<Socket>();
@@ -87,7 +87,7 @@ function keep(sockets: Set<Socket>, socket: Socket): void {
   socket.on('close', () => sockets.delete(socket));
 }
 
-/** @param isLeftOut asked for each message that tells of something; all are handed on when left out */
+/** @param isLeftOut called for each message with events; if omitted, all are forwarded */
 function handOn(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, upstream: ClientHttp2Session, isLeftOut: (() => boolean) | undefined): void {
   const there = upstream.request(headers);
   tie(stream, there);
@@ -95,7 +95,7 @@ function handOn(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, upstrea
   handBack(stream, there, isLeftOut);
 }
 
-/** What ends at one side ends at the other. */
+/** When one side closes, so does the other. */
 function tie(stream: ServerHttp2Stream, there: ClientHttp2Stream): void {
   stream.on('error', () => there.close(constants.NGHTTP2_CANCEL));
   stream.on('close', () => there.close(constants.NGHTTP2_CANCEL));
@@ -139,7 +139,7 @@ function handBack(stream: ServerHttp2Stream, there: ClientHttp2Stream, isLeftOut
   });
 }
 
-/** The answer to the same question of a while ago, where there is one; the member is asked all the same. */
+/** Replays an earlier response to the same request, if there is one; the member still gets the request. */
 function answerFromPast(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, upstream: ClientHttp2Session, past: Past): void {
   const there = upstream.request(headers);
   tie(stream, there);
@@ -149,7 +149,7 @@ function answerFromPast(stream: ServerHttp2Stream, headers: IncomingHttpHeaders,
   handBack(stream, there, undefined, (answer) => past.instead(Buffer.concat(question).toString('base64'), answer));
 }
 
-/** Fields as they came, without those that HTTP/2 has for itself, except the status. */
+/** Fields as they came, without HTTP/2's pseudo-headers, except the status. */
 function plain(fields: IncomingHttpHeaders): Record<string, string | string[] | number> {
   return Object.fromEntries(Object.entries(fields).filter((entry): entry is [string, string | string[]] => entry[1] !== undefined));
 }

@@ -4,7 +4,7 @@ const prefixBytes = 5;
 const eventsField = 11;
 const kinds = { varint: 0, fixed64: 1, bytes: 2, fixed32: 5 } as const;
 
-/** The whole messages of a stream, prefixes included, and what is left. */
+/** The complete messages of a stream, prefixes included, and what is left. */
 export function framesIn(bytes: Buffer): { readonly frames: readonly Buffer[]; readonly left: Buffer } {
   const frames: Buffer[] = [];
   let at = 0;
@@ -17,7 +17,7 @@ export function framesIn(bytes: Buffer): { readonly frames: readonly Buffer[]; r
   return { frames, left: bytes.subarray(at) };
 }
 
-/** Whether an answer of a watch tells of a change. */
+/** Whether a watch response contains events. */
 export function hasEvents(frame: Buffer): boolean {
   let at = prefixBytes;
   const varint = (): number => {

@@ -2,9 +2,9 @@ import type { MachineSpec } from '../hypervisor.ts';
 import { harnessAddress, networkOf } from '../names.ts';
 import { ip } from '../world/commands.ts';
 
-/** By which machine the router reaches addresses that are no machine's first one. */
+/** The router's routes to the machines' secondary addresses. */
 export interface AddressRoutes {
-  /** These addresses are behind this machine from now on, in the place of those that were. */
+  /** These addresses are behind this machine from now on, replacing its previous ones. */
   set(machine: MachineSpec, addresses: readonly string[]): Promise<void>;
   /** The machine is gone, and its addresses with it. */
   drop(machine: MachineSpec): Promise<void>;
@@ -17,7 +17,7 @@ export function createAddressRoutes(change: (lines: readonly string[]) => Promis
   const routed = new Map<string, readonly string[]>();
   let last: Promise<unknown> = Promise.resolve();
 
-  /** One change after the other, so that what is asked last is what holds. */
+  /** One change at a time, so that the latest request wins. */
   function inTurn(work: () => Promise<void>): Promise<void> {
     const mine = last.then(work);
     last = mine.catch(() => {});

@@ -2,7 +2,7 @@
 export interface Console {
   write(chunk: Buffer | string): void;
   text(): string;
-  /** Called with all that is written from now on; returns the way to stop. */
+  /** Called with all that is written from now on; returns a function to unsubscribe. */
   follow(listener: (text: string) => void): () => void;
 }
 

@@ -9,9 +9,9 @@ import { createVolume, deleteVolume, eraseVolume, isMountedIn, plug, restoreVolu
 
 /** The hypervisor, and what the lab itself wants to know of its machines. */
 export interface LabHypervisor extends Hypervisor {
-  /** The machines that run. */
+  /** The running machines. */
   machines(): readonly Machine[];
-  /** The machine that has this address, as its first or as another one. */
+  /** The machine that has this address, as its primary or a secondary one. */
   machineAt(address: string): MachineSpec | undefined;
   /** The volumes that are plugged into a machine. */
   volumesOf(instanceId: string): readonly string[];
@@ -20,7 +20,7 @@ export interface LabHypervisor extends Hypervisor {
   newestNamed(name: string): string | undefined;
 }
 
-/** Consoles of machines that are gone, for a look afterwards. */
+/** Consoles of machines that are gone, for later inspection. */
 const keptConsoles = 60;
 
 interface Plug {
@@ -33,7 +33,7 @@ export function createHypervisor(log: (line: string) => void): LabHypervisor {
   const consoles = new Map<string, { console: Console; name: string }>();
   const plugs = new Map<string, Plug>();
   const listeners: ((exit: MachineExit) => void)[] = [];
-  /** Machines whose death was asked for: their end is no news. */
+  /** Machines that were killed on request: their end is expected. */
   const condemned = new Set<string>();
   const firewall = createFirewall();
   const routes = createAddressRoutes();
@@ -83,7 +83,7 @@ export function createHypervisor(log: (line: string) => void): LabHypervisor {
     async shutDown(instanceId, withinMs) {
       const machine = machines.get(instanceId);
       if (machine === undefined) return;
-      consoles.get(instanceId)?.console.write('kernel: the power button was pressed: everything is asked to end\n');
+      consoles.get(instanceId)?.console.write('kernel: the power button was pressed: shutting down\n');
       await shutDownMachine(machine, withinMs);
     },
     async kill(instanceId) {
@@ -104,7 +104,7 @@ export function createHypervisor(log: (line: string) => void): LabHypervisor {
       deleteVolume(volumeId);
     },
     async attachVolume(volumeId, instanceId, device) {
-      if (!machines.has(instanceId)) throw new Error(`${instanceId} does not run: nothing can be plugged into it`);
+      if (!machines.has(instanceId)) throw new Error(`${instanceId} is not running: nothing can be plugged into it`);
       plugs.set(volumeId, { instanceId, device });
       await plug(volumeId, instanceId, device);
     },
@@ -113,7 +113,7 @@ export function createHypervisor(log: (line: string) => void): LabHypervisor {
       if (where?.instanceId !== instanceId) return;
       const killed = await unplug(volumeId, instanceId, where.device, machines.get(instanceId)?.shepherd);
       for (const program of killed) {
-        consoles.get(instanceId)?.console.write(`kernel: ${where.device} is gone; ${program} had files of it open: bus error\n`);
+        consoles.get(instanceId)?.console.write(`kernel: ${where.device} is gone; ${program} had files open on it: bus error\n`);
       }
       plugs.delete(volumeId);
     },

@@ -6,10 +6,10 @@ export const initScriptPath = `${paths.tools}/machine-init`;
 
 /**
  * What a machine's kernel and firmware would do, as the first program in its namespaces: its own `/dev`, `/run` and
- * `/var/lib`, then its network card as soon as it is plugged in, then the user data in its own place.
+ * `/var/lib`, then its network card as soon as it is plugged in, then it execs the user data.
  *
- * Arguments: instance id, address, router. It says that its namespaces are there on descriptor 3, and waits on its
- * standard input for the card. All that it sends goes to the router, also what is for its own subnet: security groups stand
+ * Arguments: instance id, address, router. It reports on descriptor 3 that its namespaces exist, and waits on its
+ * standard input for the card. All its traffic goes to the router, even within its own subnet: security groups stand
  * between any two machines.
  */
 export const initScript = `
@@ -37,7 +37,7 @@ route add default via $3
 CARD
 if [ -e ${paths.ssh}/sshd ]; then
   mkdir -m 755 /run/sshd
-  # Who logs in gets a plain shell: the host's root may have one that starts much, or is locked.
+  # Logins get a plain shell: the host's root may have a slow one, or be locked.
   echo 'root:x:0:0:root:/:/bin/sh' | cat - /etc/passwd > /run/passwd
   echo 'root:*:::::::' > /run/shadow
   for file in passwd shadow; do if [ -e /etc/$file ]; then mount -n --bind /run/$file /etc/$file; fi; done

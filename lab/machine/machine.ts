@@ -12,11 +12,11 @@ import { paths, resolverFile } from '../world/mounts.ts';
 import type { Console } from './console.ts';
 import { initScriptPath } from './init.ts';
 
-/** A machine that runs. */
+/** A running machine. */
 export interface Machine {
   readonly spec: MachineSpec;
   readonly startedAt: number;
-  /** The process that waits for the machine's first one; its namespaces are the machine's, but for the PID one. */
+  /** The process that waits for the machine's first one; its namespaces are the machine's, except the PID one. */
   readonly shepherd: number;
   /** Resolves with the reason when nothing of the machine runs any more. */
   readonly ended: Promise<string>;
@@ -66,8 +66,8 @@ export async function startMachine(spec: MachineSpec, console: Console): Promise
 }
 
 /**
- * SIGTERM to all that runs in the machine, as when its power button is pressed. Resolves when it has ended, but for the first
- * process, which the kernel shields from signals that it doesn't listen to; at the latest when the time is over.
+ * SIGTERM to all that runs in the machine, as when its power button is pressed. Resolves when everything has exited except the first
+ * process, which the kernel shields from signals that it doesn't handle; or on timeout.
  */
 export async function shutDownMachine(machine: Pick<Machine, 'shepherd'>, withinMs: number): Promise<void> {
   const [first] = childrenOf(machine.shepherd);

@@ -1,12 +1,12 @@
 import { spawn } from 'node:child_process';
 import { awsAddress } from '../names.ts';
 
-/** Whether a machine gets to AWS, from which an agent on it fetches what it is to do. */
+/** Whether a machine can reach AWS, from which its agent fetches commands. */
 const asksAws = `timeout 2 bash -c 'exec 3<> /dev/tcp/${awsAddress}/80' 2> /dev/null`;
 const again = 'sleep 0.3';
 
 /**
- * Runs a script on a machine, as the agent of Systems Manager there does: once the machine gets to AWS by its own network.
+ * Runs a script on a machine, as the Systems Manager agent does: once the machine can reach AWS over its own network.
  *
  * @param first the machine's first process
  * @returns undefined when it didn't within this time, in milliseconds

@@ -6,7 +6,7 @@ import { childrenOf, kill, listProcesses, namespaceOf, openFilesOf, readProc } f
 import { command } from '../world/commands.ts';
 import { paths } from '../world/mounts.ts';
 
-/** Where a volume's content lies in the world: on a file system of its own, while there are any. */
+/** Where a volume's content is in the world: on a file system of its own, while there are any. */
 const contentOf = (volumeId: string): string => realpathSync(join(paths.volumes, volumeId));
 
 /** Where a device of a machine is seen from the world; the machine itself sees it as `/dev/<name>`. */
@@ -16,7 +16,7 @@ export function createVolume(volumeId: string): void {
   const place = join(paths.volumes, volumeId);
   const disk = readdirSync(paths.disks).find((name) => readdirSync(join(paths.disks, name)).length === 0);
   const content = disk === undefined ? place : join(paths.disks, disk, volumeId);
-  // etcd asks that nobody else can read its folder.
+  // etcd requires that nobody else can read its folder.
   mkdirSync(content, { mode: 0o700 });
   if (disk === undefined) return;
   symlinkSync(content, place);
@@ -33,7 +33,7 @@ export function deleteVolume(volumeId: string): void {
   for (const place of [contentOf(volumeId), join(paths.volumes, volumeId), join(paths.besides, volumeId)]) rmSync(place, { recursive: true, force: true });
 }
 
-/** Makes the volume appear in the machine; the mount is handed on to it because its /dev follows the world's. */
+/** Makes the volume appear in the machine; the mount propagates to it because its /dev follows the world's. */
 export async function plug(volumeId: string, instanceId: string, device: string): Promise<void> {
   const target = devicePath(instanceId, device);
   mkdirSync(target, { recursive: true });
@@ -57,8 +57,8 @@ function removeContent(volumeId: string): boolean {
 const copies = `${paths.volumes}-before`;
 
 /**
- * Keeps a copy of every volume as it is now, in place of those that were kept before. The programs that write to them stand
- * still meanwhile: a copy is what a crash would have left.
+ * Keeps a copy of every volume as it is now, replacing earlier copies. The programs that write to them are
+ * paused meanwhile: a copy is what a crash would have left.
  *
  * @param program what writes to them, such as `etcd`
  */
@@ -86,7 +86,7 @@ export async function restoreVolume(volumeId: string): Promise<void> {
 }
 
 /**
- * Whether a machine that runs has mounted the volume; that it has it as a device doesn't count.
+ * Whether a running machine has mounted the volume; merely having the device doesn't count.
  *
  * @param shepherd the process whose child is the machine's first one
  */
@@ -96,7 +96,7 @@ export function isMountedIn(volumeId: string, shepherd: number): boolean {
 }
 
 /**
- * Takes the volume away from a machine, also where the machine has mounted it itself. A process that has files of it open
+ * Takes the volume away from a machine, even if the machine has mounted it. A process with open files on it
  * is killed, as by the bus error that it would get for mapped pages which can't be read any more: left alone it would go on
  * writing, unseen, to a disk that is in another machine already. (A real bus error makes a Go program write all its stacks,
  * which is more than a console keeps.)

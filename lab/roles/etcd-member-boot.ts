@@ -1,6 +1,6 @@
 /**
  * Runs in a new machine before etcd does: finds the member's volume by its name, attaches it (waiting for the instance
- * that had it before to let go), and mounts it. Ends with 0 when the volume is mounted, with 1 when it can't be had.
+ * that had it before to let go), and mounts it. Exits with 0 when the volume is mounted, with 1 when it isn't available.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -20,10 +20,10 @@ const { values } = parseArgs({
     check: { type: 'boolean', default: false },
   },
 });
-// Loaded and compiled for the machines, which is all that was asked for.
+// Only loads and compiles the program, for the machines.
 if (values.check) process.exit(0);
 const { volume: volumeName, device, 'mount-point': mountPoint, region } = values;
-/** A volume is there in a moment, or it takes long. */
+/** A volume is either available at once, or takes a long time. */
 const firstRetryMs = 20;
 const retryMs = Number(values['retry-ms']);
 const deadline = performance.now() + Number(values['deadline-ms']);
@@ -31,7 +31,7 @@ const deadline = performance.now() + Number(values['deadline-ms']);
 const ec2: QueryApi = { endpoint: `http://ec2.${region}.amazonaws.com`, service: 'ec2', version: apiVersions.ec2, region };
 const say = (line: string): void => void process.stdout.write(`boot: ${line}\n`);
 
-/** Repeats `attempt` until it gives something, within the deadline. What AWS and the network refuse is tried again. */
+/** Repeats `attempt` until it returns something, within the deadline. AWS and network errors are retried. */
 async function patiently<T>(what: string, attempt: () => Promise<T | undefined>): Promise<T> {
   let said = '';
   for (let pauseMs = firstRetryMs; ; pauseMs = Math.min(2 * pauseMs, retryMs)) {
@@ -46,7 +46,7 @@ async function patiently<T>(what: string, attempt: () => Promise<T | undefined>)
     }
     if (obstacle !== said) say(`${what}: ${obstacle}`);
     said = obstacle;
-    if (performance.now() + pauseMs > deadline) throw new Error(`${what}: gave up; the last obstacle was: ${obstacle}`);
+    if (performance.now() + pauseMs > deadline) throw new Error(`${what}: gave up; the last error was: ${obstacle}`);
     await wait(pauseMs);
   }
 }
@@ -77,7 +77,7 @@ async function boot(): Promise<void> {
       await query(ec2, 'AttachVolume', { VolumeId: volumeId, InstanceId: instanceId, Device: device });
       return true;
     } catch (error) {
-      // "In use" by this very instance is what was wanted: an answer got lost, or this is not the first boot.
+      // "In use" by this instance counts as success: an answer got lost, or this is not the first boot.
       const mine = error instanceof QueryError && error.code === 'VolumeInUse' && (await describeVolume(volumeId)).includes(instanceId);
       if (mine) return true;
       throw error;

@@ -18,7 +18,7 @@ export interface BootPatience {
  * The user data of a machine that hosts one member of etcd, as the public recipe's: find my volume by its name, attach and
  * mount it, then keep etcd running under its DNS name.
  *
- * @param clusterToken etcd works the cluster's id out of it, so that two labs are two clusters
+ * @param clusterToken etcd derives the cluster's id from it, so that two labs are two clusters
  */
 export function etcdMemberUserData(member: Member, clusterToken: string, patience: BootPatience): string {
   const initialCluster = members.map((each) => `${each.short}=${each.peerUrl}`).join(',');
@@ -34,7 +34,7 @@ chmod 700 ${etcdDataDir}
 export GOGC=25
 # Nine members share a laptop's processors: more threads of each only look for work that isn't there, a sixth of what they cost idle.
 export GOMAXPROCS=1
-# As newer versions do by default: otherwise a member with a bad line deposes the leader again and again.
+# As newer versions do by default: otherwise a member with a bad network link deposes the leader again and again.
 export ETCD_PRE_VOTE=true
 # What a service manager does: mount the volume again when its device is back, and start etcd, which needs it mounted, again
 # a second after it ended, for ever.

@@ -1,5 +1,5 @@
 /**
- * Ends this process when its pod is told to end: once, and only after what is under way.
+ * Exits when its pod is terminated: once, and only after work in progress has finished.
  *
  * @param close resolves when that is done
  */
@@ -9,7 +9,7 @@ export function endOnSignal(close: () => Promise<unknown>, log: (line: string) =
     process.on(signal, () => {
       if (ending) return;
       ending = true;
-      log(`${signal}: finishes what is under way`);
+      log(`${signal}: finishing work in progress`);
       close().then(() => process.exit(0), (error: unknown) => log(String(error)));
     });
   }

@@ -15,7 +15,7 @@ const roleBindings = defineResource(`${rbac}/v1`, 'RoleBinding', 'rolebindings')
 
 /**
  * Dead endpoints are tried again sooner than linkerd 1.x does, which leaves them alone for 5 s to 5 min. A pod whose machine died
- * under a connection never answers: other than by default, a read is then sent to another.
+ * under a connection never answers: unlike by default, a read is then sent to another.
  */
 const proxyArguments = [`--namespace=${bank.namespace}`, '--backoff-min-ms=1000', '--backoff-max-ms=15000', '--attempt-timeout-ms=2000'];
 
@@ -71,7 +71,7 @@ const proxies: readonly Specimen[] = [
 /** Services that publish or consume events, where there are brokers. */
 export const dealsWithEvents: readonly string[] = ['payments', 'feed', ...Object.keys(consumers)];
 
-/** Which part of its requests the gateway sends to new versions. */
+/** Which share of its requests the gateway sends to new versions. */
 const shift = { name: bank.gateway, key: 'SHIFT' };
 
 const env = (name: string) => [

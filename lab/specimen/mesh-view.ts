@@ -2,14 +2,14 @@ import { addressesOf } from './linkerd/directory.ts';
 import type { Client } from '../kubernetes/client/index.ts';
 import { endpoints, type Endpoints } from '../kubernetes/workload-objects.ts';
 
-/** For an answer of a proxy that works, from a pod on the same computer. */
+/** How long a healthy proxy in a pod on the same computer may take to answer. */
 const answerWithinMs = 2_000;
 
 /** Where a proxy sends requests: addresses by service, as its metrics name them (`accounts.bank`, `accounts.bank:http`). */
 type View = ReadonlyMap<string, readonly string[]>;
 
 /**
- * Looks at whether each proxy sends requests to the addresses that the services have now, and to no others. Pods can be ready
+ * Checks that each proxy sends requests to the addresses that the services have now, and to no others. Pods can be ready
  * before the proxies have heard of it.
  *
  * @param proxies the addresses and ports of their admin servers

@@ -6,10 +6,10 @@ import { createConsole } from '../machine/console.ts';
 import { clearMachine, killMachine, startMachine, type Machine } from '../machine/machine.ts';
 import { balancerSocket, balancerUserData } from '../roles/balancer.ts';
 
-/** How often it is tried whether clients get to a node, and how long that may take. */
+/** How often to check whether clients can reach a node, and the timeout for that. */
 const knockEveryMs = 1_000;
 const answerWithinMs = 1_000;
-/** So many tries in a row decide that they don't. */
+/** This many consecutive failures mark it unreachable. */
 const failures = 2;
 
 interface FleetNode {
@@ -19,8 +19,8 @@ interface FleetNode {
 }
 
 /**
- * Runs the nodes of load balancers: each is a machine with an address in its zone, so that network ACLs hold for it. AWS talks to them over
- * a socket in the file system, which stays whatever becomes of that network.
+ * Runs the nodes of load balancers: each is a machine with an address in its zone, so that network ACLs apply to it. AWS talks to them over
+ * a socket in the file system, which works whatever happens to that network.
  */
 export async function createBalancerFleet(log: (line: string) => void): Promise<BalancerFleet> {
   const nodes = new Map<string, FleetNode>();

@@ -1,11 +1,11 @@
 import { spawn } from 'node:child_process';
 
 /**
- * Runs a system program to its end.
+ * Runs a system program to completion.
  *
  * @param input written to its standard input
  * @returns what it wrote to its standard output
- * @throws with its own words when it fails
+ * @throws with its own error output when it fails
  */
 export function command(program: string, args: readonly string[], input = ''): Promise<string> {
   return new Promise((resolve, reject) => {
@@ -33,8 +33,8 @@ export function ip(lines: readonly string[]): Promise<string> {
 }
 
 /**
- * The same, and then more lines in a network namespace, which the first ones may have made. All by one shell: a program of the size
- * of Node pays 30 ms of processor for each process that it starts.
+ * The same, and then more lines in a network namespace, which the first ones may have made. All in one shell: a program of the size
+ * of Node pays 30 ms of CPU time for each process that it starts.
  */
 export function ipHereAndIn(namespace: string, here: readonly string[], inside: readonly string[]): Promise<string> {
   const script = 'printf %s "$2" | ip -batch -; printf %s "$3" | ip -n "$1" -batch -';

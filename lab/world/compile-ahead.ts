@@ -25,12 +25,12 @@ export async function compileAhead({ kubernetes, specimen }: WorldConfig): Promi
       await command('env', ['NODE_NO_WARNINGS=1', `NODE_COMPILE_CACHE=${paths.cache}`, ...program]);
     } catch (error) {
       const file = program.find((word) => word.startsWith(paths.app)) ?? program.join(' ');
-      throw new LabError('start-failed', `${file} of the machines does not start: ${ownCause(String(error))}`, { cause: error });
+      throw new LabError('start-failed', `the machines' program ${file} does not start: ${ownCause(String(error))}`, { cause: error });
     }
   }
 }
 
-/** Of what is said when a program of Node's dies of an error, the line that names it: the first says only how the program ended. */
+/** The line that names the error when a Node program crashes: the first line only says how the program ended. */
 export function ownCause(said: string): string {
   return /(?<=\n)\w*Error(?: \[\w+\])?: .+/.exec(said)?.[0] ?? said;
 }

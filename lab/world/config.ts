@@ -3,7 +3,7 @@ import type { EtcdProgram } from '../host/own-programs.ts';
 import type { Timing } from '../hypervisor.ts';
 import type { KubeAssets } from '../kubernetes/assets/programs.ts';
 
-/** What the world's first program is told by the one who makes the world; JSON in its first argument. */
+/** The configuration that the world's creator passes to its first program, as JSON in the first argument. */
 export interface WorldConfig {
   readonly name: string;
   readonly timing: Timing['name'];
@@ -17,11 +17,11 @@ export interface WorldConfig {
   readonly kubeAssets: KubeAssets | null;
   /** Whether its VPC has IPv6. */
   readonly ipv6: boolean;
-  /** The etcd that all run in the place of the system's. */
+  /** The etcd that all run instead of the system's. */
   readonly etcd: EtcdProgram | null;
-  /** Whether etcd wants a user and a password. */
+  /** Whether etcd requires a user and a password. */
   readonly etcdAuth: boolean;
-  /** The nats-server that its brokers run in the place of the system's. */
+  /** The nats-server that its brokers run instead of the system's. */
   readonly nats: string | null;
   /** The SSH server that its machines run; null where they have none. */
   readonly sshd: string | null;
@@ -36,14 +36,14 @@ export interface WorldConfig {
 export const controlSocket = 'control.sock';
 export const stateFile = 'state.json';
 export const logFile = 'log';
-/** Where the log of a program stays that kept a lab from coming up: beside the labs' folders, and hidden from those who look for labs. */
+/** Where to keep the log of a program that kept a lab from coming up: next to the labs' folders, and hidden from lab listings. */
 export const keptLog = ({ runtime, name }: Pick<WorldConfig, 'runtime' | 'name'>, program: string): string => join(runtime, `.${name}-${program}.log`);
 
-/** Where the lab's folder has what changed the lab's AWS, one record of CloudTrail a line. */
+/** The file in the lab's folder with the changes to its AWS, one CloudTrail record per line. */
 export const cloudTrailFile = 'cloudtrail.ndjson';
 /** The folder in the lab's folder with the audit logs of Kubernetes' API servers. */
 export const kubernetesAuditFolder = 'kubernetes-audit';
-/** Where the lab's folder has what opens its machines, and the configuration for `ssh`. */
+/** Where the lab's folder has the keys to its machines, and the configuration for `ssh`. */
 export const sshFolder = 'ssh';
 export const sshConfigFile = join(sshFolder, 'config');
 /** Where the lab's folder has the kubeconfig of a lab with Kubernetes. */

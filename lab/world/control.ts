@@ -1,9 +1,9 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { once } from 'node:events';
 
-/** One path of the control API: gets the question's parameters, gives what is sent back as JSON. */
+/** One path of the control API: takes the request's parameters, returns what is sent back as JSON. */
 export type ControlRoute = (params: URLSearchParams) => unknown;
-/** A path that writes lines as they come: looks at the question, then gives what writes, until it returns or the asker is gone. */
+/** A streaming path: checks the request, then returns a writer that runs until it returns or the client is gone. */
 export type ControlStream = (params: URLSearchParams) => (write: (text: string) => void, gone: AbortSignal) => Promise<void>;
 
 export interface ControlApi {
@@ -11,7 +11,7 @@ export interface ControlApi {
   readonly streams: Readonly<Record<string, ControlStream>>;
 }
 
-/** A failure that the asker caused: sent back with its code and words. */
+/** A failure caused by the client: sent back with its code and message. */
 export class ControlError extends Error {
   readonly code: string;
   constructor(code: string, message: string) {

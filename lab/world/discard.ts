@@ -3,7 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { systemCode } from '../errors.ts';
 
 /**
- * Removes a lab's folder. It is renamed first: if this process dies while it removes, no half of a lab is left under the
+ * Removes a lab's folder. It is renamed first: if this process dies during the removal, no partial lab is left under the
  * lab's name. Does nothing when another was faster.
  */
 export function discard(folder: string): void {

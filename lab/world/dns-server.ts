@@ -5,7 +5,7 @@ import * as dns from 'dns-packet';
 import { etcdDomain } from '../names.ts';
 import type { DnsZone } from './dns-zone.ts';
 
-/** The largest answer that fits a datagram when the asker names no other limit. */
+/** The largest answer that fits a datagram when the client names no other limit. */
 const datagramBytes = 512;
 const noSuchName = 3;
 const notImplemented = 4;
@@ -21,7 +21,7 @@ export async function serveDns(zone: DnsZone, address: string, log: (line: strin
       bytes = dns.encode({ ...reply.packet, flags: (reply.packet.flags ?? 0) | dns.TRUNCATED_RESPONSE, answers: [] });
     }
     datagrams.send(bytes, from.port, from.address, (error) => {
-      // The asker died meanwhile: an everyday thing in a lab that kills machines.
+      // The client died meanwhile: an everyday thing in a lab that kills machines.
       if (error) log(`dns: no way back to ${from.address}: ${error.message}`);
     });
   });
@@ -59,7 +59,7 @@ interface Reply {
   readonly limitBytes: number;
 }
 
-/** Null for what isn't a question: it gets no answer. */
+/** Null for anything but a query: it gets no answer. */
 export function answerTo(message: Buffer, zone: DnsZone): Reply | null {
   let query: dns.Packet;
   try {
@@ -83,7 +83,7 @@ export function answerTo(message: Buffer, zone: DnsZone): Reply | null {
   return { packet, limitBytes };
 }
 
-/** Tells a resolver for how long it may remember that there is nothing: one second. */
+/** Tells a resolver for how long it may cache a negative answer: one second. */
 function startOfAuthority(): dns.Answer {
   return {
     type: 'SOA',

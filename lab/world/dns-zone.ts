@@ -53,7 +53,7 @@ export function createDnsZone(balanced: (name: string) => readonly string[] | un
       const several = balanced(name);
       if (several !== undefined) {
         turn += 1;
-        // Another one first each time: many take only that.
+        // Rotate the order each time: many clients only use the first.
         const turned = several.map((_address, index) => several[(turn + index) % several.length]!);
         return { exists: true, answers: wants(type, 'A') ? turned.map((data) => ({ type: 'A', name: asked, ttl, data })) : [] };
       }

@@ -7,12 +7,12 @@ import { awsEndpoint, region } from '../names.ts';
 import { allTexts, apiVersions, query } from '../query.ts';
 import { edge } from '../specimen/edge.ts';
 
-/** Also when nothing has changed in the cluster, as somebody may have changed the target group. */
+/** Even when nothing has changed in the cluster, as somebody may have changed the target group. */
 const lookEveryMs = 3_000;
 const againMs = 500;
 
 /**
- * Makes the load balancer before the specimen, and keeps the ready pods of the gateway registered there, as the AWS Load Balancer Controller
+ * Makes the load balancer in front of the specimen, and keeps the ready pods of the gateway registered there, as the AWS Load Balancer Controller
  * does: with calls of the API.
  */
 export async function buildEdge(aws: Aws, client: Client, log: (line: string) => void): Promise<void> {
@@ -58,5 +58,5 @@ export function edgeTrouble(aws: Aws): string | null {
   if (!found) return 'the load balancer is gone';
   const healthy = found.targets.filter((state) => state === 'healthy').length;
   if (healthy < bank.replicas[bank.gateway]) return `the load balancer has ${healthy} of ${bank.replicas[bank.gateway]} healthy targets`;
-  return found.addresses.length < found.zones ? `the load balancer is reached in ${found.addresses.length} of ${found.zones} zones` : null;
+  return found.addresses.length < found.zones ? `the load balancer is reachable in ${found.addresses.length} of ${found.zones} zones` : null;
 }

@@ -80,7 +80,7 @@ async function putInFront(machine: Machine, wanted: string): Promise<Layer> {
   return layer;
 }
 
-/** Where the machine is dead, its network is gone with it. */
+/** If the machine is dead, its network is gone with it. */
 async function remove({ machine, child }: Layer): Promise<void> {
   try {
     await command('nsenter', ['-t', String(machine.shepherd), '--net', '--', 'nft', 'delete', 'table', 'ip', table]);

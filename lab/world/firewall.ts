@@ -3,7 +3,7 @@ import { command } from './commands.ts';
 import { renderRules } from './network-rules.ts';
 
 export interface Firewall {
-  /** Puts these rules in the place of the ones before. Resolves when they, or later ones, hold. */
+  /** Replaces the rules. Resolves when they, or later ones, are in effect. */
   apply(rules: NetworkRules): Promise<void>;
 }
 
@@ -12,7 +12,7 @@ const loadIntoKernel = async (script: string): Promise<void> => {
 };
 
 /**
- * Loads rules one transaction after the other. What comes while one is being loaded waits together for the next, which
+ * Loads rules one transaction after the other. Updates that arrive during a load are batched into the next, which
  * loads the newest: many changes at once cost two transactions, and none is lost.
  *
  * @param load replaced in tests
@@ -32,7 +32,7 @@ export function createFirewall(load: (script: string) => Promise<void> = loadInt
         return load(renderRules(newest));
       });
       waiting = { rules, loaded };
-      // A failure is for those who wait for it; what comes after begins from the rules before.
+      // A failure goes to its own callers; the next load starts from the previous rules.
       last = loaded.catch(() => {});
       return loaded;
     },

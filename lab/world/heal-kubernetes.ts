@@ -18,15 +18,15 @@ const lookEveryMs = 250;
 /** A node may have no room for a pod that should be in its zone. */
 const mostMoved = 12;
 
-/** A machine that has run for so long without doing what it is for will not get well. */
+/** A machine that has run this long without doing its job will not recover. */
 const patienceMs = (lab: Lab): number => 20_000 + lab.timing.bootMs;
 
 /**
- * Brings the Kubernetes of a lab back to what it was at its start, once etcd is whole. Machines that don't recover are
+ * Brings the Kubernetes of a lab back to what it was at its start, once etcd is healthy. Machines that don't recover are
  * replaced by their groups.
  *
  * @returns the instances that had to be replaced
- * @throws when it doesn't become whole
+ * @throws when it doesn't become healthy
  */
 export async function healKubernetes(lab: Lab, kubernetes: LabKubernetes): Promise<string[]> {
   const startedAt = Date.now();
@@ -37,7 +37,7 @@ export async function healKubernetes(lab: Lab, kubernetes: LabKubernetes): Promi
   removeManifests(lab);
   for (;;) {
     const status = await clusterStatus(kubernetes.client, kubernetes.specimens);
-    const trouble = status.trouble ?? (restored ? await whatElse(lab, kubernetes, status) : 'the specimens are not what they were');
+    const trouble = status.trouble ?? (restored ? await whatElse(lab, kubernetes, status) : 'the specimens have not been restored');
     if (restored && trouble === null) {
       const crowded = moved < mostMoved ? crowdedPod(status) : undefined;
       if (!crowded) return [...condemned];
@@ -60,7 +60,7 @@ async function whatElse({ aws, config }: Lab, { client, specimens, masters, areF
   const mirrored = pods.find(({ mirror: isMirror }) => isMirror);
   if (mirrored) return `the static pod ${mirrored.name} is still there`;
   if (masters().length < masterCount) return `${masters().length} of ${masterCount} API servers are ready`;
-  for (const program of ['kube-controller-manager', 'kube-scheduler'] as const) if (!(await hasLeader(client, program))) return `no ${program} leads`;
+  for (const program of ['kube-controller-manager', 'kube-scheduler'] as const) if (!(await hasLeader(client, program))) return `${program} has no leader`;
   if (!areFinalizersApplied()) return 'pods still have the finalizer of stuck-terminating';
   const proxies = pods.flatMap(({ namespace, address }) => (namespace === mesh.namespace && address !== null ? [`${address}:${mesh.adminPort}`] : []));
   try {
@@ -74,7 +74,7 @@ async function whatElse({ aws, config }: Lab, { client, specimens, masters, areF
   }
 }
 
-/** What somebody put onto a worker to be run there. Its kubelet ends it. */
+/** Removes the static pod manifests that somebody put on a worker. Its kubelet stops the pods. */
 function removeManifests({ hypervisor }: Lab): void {
   for (const { spec, shepherd } of hypervisor.machines()) {
     const first = spec.name === workerGroup ? childrenOf(shepherd)[0] : undefined;
@@ -84,7 +84,7 @@ function removeManifests({ hypervisor }: Lab): void {
   }
 }
 
-/** @returns false when the API didn't let it, and it has to be tried again */
+/** @returns false when the API refused, and it has to be retried */
 async function restore(lab: Lab, { client, specimens }: LabKubernetes): Promise<boolean> {
   try {
     await restoreCluster(client, specimens);
@@ -95,7 +95,7 @@ async function restore(lab: Lab, { client, specimens }: LabKubernetes): Promise<
   }
 }
 
-/** Masters that don't serve, and workers whose node isn't ready, since long before now and all the while of this reset. */
+/** Masters that don't serve, and workers whose node isn't ready, for a long time and throughout this reset. */
 function hopeless(lab: Lab, { masters }: LabKubernetes, status: ClusterStatus, startedAt: number): string[] {
   if (Date.now() - startedAt < patienceMs(lab)) return [];
   return lab.hypervisor.machines().flatMap(({ spec, startedAt: bornAt }) => {

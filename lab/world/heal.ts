@@ -10,18 +10,18 @@ export interface Healing {
   readonly tookMs: number;
   /** What had to be replaced: members, and instance ids of masters and workers. */
   readonly replaced: readonly string[];
-  /** Replacing was not enough: the cluster was made anew, and is empty. */
+  /** Replacing was not enough: the cluster was rebuilt, and is empty. */
   readonly rebuilt: boolean;
 }
 
 const lookEveryMs = 200;
 
-/** How long etcd may take to become whole on machines that all have their volumes: several elections, on a busy computer. */
+/** How long etcd may take to become healthy on machines that all have their volumes: several elections, on a busy computer. */
 const etcdPatienceMs = 25_000;
 
 /**
- * Brings the lab back to whole: no sabotage, nine groups at work, nine healthy members with their data. Machines that don't
- * recover by themselves are replaced by their groups; if that doesn't do it, etcd is made anew on empty volumes. The
+ * Restores the lab to health: no sabotage, nine working groups, nine healthy members with their data. Machines that don't
+ * recover by themselves are replaced by their groups; if that doesn't do it, etcd is rebuilt on empty volumes. The
  * cluster's id stays what it was.
  *
  * @throws when even that doesn't help
@@ -29,7 +29,7 @@ const etcdPatienceMs = 25_000;
 export async function heal(lab: Lab): Promise<Healing> {
   const startedAt = performance.now();
   const healing = await healAll(lab);
-  // Who looks now must not see what was there before.
+  // Reads from now on must not see the earlier state.
   lab.aws?.catchUp();
   return { ...healing, tookMs: Math.round(performance.now() - startedAt) };
 }
@@ -42,7 +42,7 @@ async function healAll(lab: Lab): Promise<Omit<Healing, 'tookMs'>> {
     const machines = await healMore(lab);
     return { replaced: [...replaced, ...machines], rebuilt: false };
   }
-  lab.log('reset: replacing machines did not heal etcd; it is made anew');
+  lab.log('reset: replacing machines did not heal etcd; rebuilding it');
   await rebuild(lab);
   if (!(await replaceUntilWhole(lab))) {
     const cluster = await clusterHealth(lab.zone.addressOf);
@@ -53,7 +53,7 @@ async function healAll(lab: Lab): Promise<Omit<Healing, 'tookMs'>> {
   return { replaced: [...members.map((each) => each.short), ...machines], rebuilt: true };
 }
 
-/** What stands on etcd comes after it. @returns the machines that had to be replaced */
+/** What depends on etcd comes after it. @returns the machines that had to be replaced */
 async function healMore(lab: Lab): Promise<string[]> {
   if (!lab.kubernetes) return [];
   const { healKubernetes } = await import('./heal-kubernetes.ts');
@@ -63,7 +63,7 @@ async function healMore(lab: Lab): Promise<string[]> {
 /**
  * Replaces machines that don't recover by themselves.
  *
- * @returns the members that were replaced; undefined when etcd doesn't become whole although every machine and every volume
+ * @returns the members that were replaced; undefined when etcd doesn't become healthy although every machine and every volume
  *   has long been in its place
  */
 async function replaceUntilWhole(lab: Lab): Promise<Set<string> | undefined> {
@@ -77,7 +77,7 @@ async function replaceUntilWhole(lab: Lab): Promise<Set<string> | undefined> {
     const cluster = await clusterHealth(lab.zone.addressOf);
     if (missing(lab).length > 0) inPlaceSince = performance.now();
     else if (cluster.whole) return replaced;
-    await endAlarms(cluster).catch((error: unknown) => lab.log(`reset: alarms of etcd are not ended yet: ${String(error)}`));
+    await endAlarms(cluster).catch((error: unknown) => lab.log(`reset: etcd's alarms are not disarmed yet: ${String(error)}`));
     for (const [id, name] of hopeless(lab, cluster)) {
       if (condemned.has(id)) continue;
       condemned.add(id);
@@ -90,7 +90,7 @@ async function replaceUntilWhole(lab: Lab): Promise<Set<string> | undefined> {
 }
 
 /**
- * The machines that will not get well: those that started without their volume, however healthy their members look, and
+ * The machines that will not recover: those that started without their volume, however healthy their members look, and
  * those that have had it for long and still don't serve.
  */
 function hopeless(lab: Lab, cluster: ClusterHealth): [id: string, name: string][] {

@@ -97,12 +97,12 @@ function isReady(address: string, { ca, tokens }: ClusterSecrets): Promise<boole
   return client.raw('GET', '/readyz').then(() => true, () => false).finally(() => client.close());
 }
 
-/** Registered with the load balancer are all masters that EC2 takes for alive, as a group's are. */
+/** All masters that EC2 considers alive are registered with the load balancer, as with a real group. */
 function mastersOf(aws: Aws): string[] {
   return aws.status().instances.flatMap((each) => (each.group === masterGroup && each.state === 'running' ? [each.address] : []));
 }
 
-/** The lab's first process as it is known outside, which can't be seen from here: its maker wrote it down right after the start. */
+/** The lab's first process as it is known outside, which can't be seen from here: its creator wrote it down right after the start. */
 const ownProcess = ({ folder }: WorldConfig): ProcessRef => (JSON.parse(readFileSync(join(folder, stateFile), 'utf8')) as { process: ProcessRef }).process;
 
 /** For `kubectl` and firedrill. */

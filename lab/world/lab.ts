@@ -18,9 +18,9 @@ export interface Lab {
   readonly sabotage: SabotageRegistry;
   readonly hypervisor: LabHypervisor;
   readonly log: (line: string) => void;
-  /** etcd works the cluster's id out of it and the members' names: it stays the same when the cluster is made anew. */
+  /** etcd derives the cluster's id from it and the members' names: it stays the same when the cluster is rebuilt. */
   readonly clusterToken: string;
-  /** There as soon as the network is. */
+  /** Set as soon as the network exists. */
   aws?: Aws;
   /** The lies of etcd, as the sabotage wants them. */
   etcdLies?: { settled(): Promise<void> };
@@ -32,7 +32,7 @@ export interface Lab {
 export interface LabKubernetes {
   /** As an administrator of the cluster. */
   readonly client: Client;
-  /** The same, for who is asked how the cluster is: gives up on an answer well before whoever asks does. */
+  /** The same, for status checks: times out well before their caller does. */
   readonly impatientClient: Client;
   /** What it has from the start. */
   readonly specimens: readonly Specimen[];

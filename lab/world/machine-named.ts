@@ -7,7 +7,7 @@ import type { Lab } from './lab.ts';
  * The id of the machine that somebody means, the newest of its name, dead ones included: an instance id, an address, a node's
  * name, `peer-3`, or a `Name` tag.
  *
- * @throws ControlError when there is and was none
+ * @throws ControlError when no such machine ever existed
  */
 export function machineNamed(lab: Lab, asked: string): string {
   const id = asked.startsWith('i-') ? asked : (lab.hypervisor.machineAt(addressIn(asked))?.instanceId ?? lab.hypervisor.newestNamed(asked));
@@ -16,16 +16,16 @@ export function machineNamed(lab: Lab, asked: string): string {
 }
 
 /**
- * The first process of a machine that runs; its namespaces are the machine's.
+ * The first process of a running machine; its namespaces are the machine's.
  *
- * @returns its number in the world
- * @throws ControlError when the machine isn't there, or doesn't run
+ * @returns its id in the world
+ * @throws ControlError when the machine doesn't exist, or isn't running
  */
 export function firstProcessOf(lab: Lab, asked: string): { pid: number } {
   const id = machineNamed(lab, asked);
   const machine = lab.hypervisor.machines().find(({ spec }) => spec.instanceId === id);
   const pid = machine && childrenOf(machine.shepherd)[0];
-  if (pid === undefined) throw new ControlError('unknown-instance', `${id} does not run; see what does with: firedrill lab status --lab ${lab.config.name}`);
+  if (pid === undefined) throw new ControlError('unknown-instance', `${id} is not running; list the running machines with: firedrill lab status --lab ${lab.config.name}`);
   return { pid };
 }
 

@@ -46,10 +46,10 @@ function end(why: string): void {
 // Process 1 gets no signal that it has no handler for.
 for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => end(signal));
 
-/** Until it is told to stay, the world lives only as long as the one who holds the other end of its standard input. */
+/** Until it is told to stay, the world lives only as long as whoever holds the other end of its standard input. */
 let stays = false;
-process.stdin.resume().on('end', () => stays || end('its maker is gone'));
-process.stdin.on('error', (error) => stays || end(`its maker is gone: ${error.message}`));
+process.stdin.resume().on('end', () => stays || end('its creator is gone'));
+process.stdin.on('error', (error) => stays || end(`its creator is gone: ${error.message}`));
 
 async function main(): Promise<void> {
   const timing = profiles[config.timing];
@@ -58,17 +58,17 @@ async function main(): Promise<void> {
   const sabotage = createSabotage();
   const hypervisor = createHypervisor(log);
   const lab: Lab = { config, timing, progress, zone, sabotage, hypervisor, log, clusterToken: `lab-${config.name}` };
-  // First of all, and before /run is replaced: whoever made the world wants to hear how it goes.
+  // First of all, and before /run is replaced: whoever made the world wants to follow its progress.
   await serveControl(
     join(config.folder, controlSocket),
-    labRoutes(lab, { stay: () => (stays = true), end: () => setImmediate(end, 'asked to') }),
+    labRoutes(lab, { stay: () => (stays = true), end: () => setImmediate(end, 'on request') }),
   );
   try {
     await arrangeMounts({ ...config, lab: config.folder });
     writeFileSync(initScriptPath, initScript);
     const compiled = compileAhead(config);
     compiled.catch(() => {
-      // Told below, by the first step that waits for machines.
+      // Reported below, by the first step that waits for machines.
     });
     /** Waits for machines, which never come up when their programs don't load. */
     const unlessBroken = <T>(step: Promise<T>): Promise<T> => Promise.race([step, compiled.then(() => step)]);

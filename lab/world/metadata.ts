@@ -7,7 +7,7 @@ import type { SabotageRegistry } from '../sabotage.ts';
 
 /**
  * The instance metadata service: a machine asks it who it is, and is known by the address it asks from. Version 1 and
- * version 2; a session token is given to whoever wants one and asked of nobody.
+ * version 2; a session token is given to whoever wants one and never required.
  */
 export async function serveMetadata(machineAt: (address: string) => MachineSpec | undefined, sabotage: SabotageRegistry): Promise<void> {
   const server = createServer((request, response) => {

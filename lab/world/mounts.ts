@@ -8,10 +8,10 @@ import { installRoot } from './install-root.ts';
 /** Where machines and pods see the folder that firedrill and its packages are installed in. */
 const install = '/run/firedrill/install';
 
-/** Where they see Node, with those libraries that it has beside it. */
+/** Where they see Node, with the libraries next to it. */
 const runtime = '/run/firedrill/runtime';
 
-/** Where firedrill itself is in there; a program that runs in a machine has only to look where it is. */
+/** Where firedrill itself is in there; a program that runs in a machine only has to look at its own location. */
 function ownPlace(): string {
   const own = resolve(import.meta.dirname, '../..');
   return own.startsWith(`${install}/`) || own === install ? own : join(install, relative(installRoot(own), own));
@@ -28,7 +28,7 @@ export const paths = {
   devices: '/run/firedrill/dev',
   /** Where machines leave their compiled programs for the others, and for other labs' machines. */
   cache: '/run/firedrill/cache',
-  /** The programs that the user gave, such as etcd and its etcdctl; empty where the system's are used. Before all else in the PATH of who runs them. */
+  /** The programs that the user gave, such as etcd and its etcdctl; empty where the system's are used. First in the PATH. */
   programs: '/run/firedrill/bin',
   /** The SSH server of machines, with its keys; empty where they have none. */
   ssh: '/run/firedrill/ssh',
@@ -37,12 +37,12 @@ export const paths = {
   /** Where masters write who has changed what in Kubernetes: a folder of the lab outside, so that it is there when they are gone. */
   audit: '/run/firedrill/audit',
   volumes: '/run/volumes',
-  /** File systems of a size, as many as etcd has members. */
+  /** Fixed-size file systems, one for each etcd member. */
   disks: '/run/disks',
-  /** What volumes on them have elsewhere, by their ids, and in machines as well. */
+  /** What the volumes on those disks keep outside them, by volume id; also visible in machines. */
   besides: '/run/firedrill/besides',
   machines: '/run/machines',
-  /** While it is there, machines start nothing again that has ended. */
+  /** While it exists, machines don't restart programs that have exited. */
   noRestart: '/run/firedrill/no-restart',
 } as const;
 
@@ -65,7 +65,7 @@ export interface WorldFolders {
   readonly nats: string | null;
 }
 
-// A new /run is made ready at one side and then moved over the old one: what it takes over from the host may itself lie
+// A new /run is prepared elsewhere and then moved over the old one: what it takes over from the host may itself be
 // below /run. /run is replaced because sockets below it (nscd, systemd-resolved) would answer for the host's network.
 const script = `
 set -e
@@ -105,7 +105,7 @@ case $RUNTIME in /run/*)
   mount -n --bind "$RUNTIME" "$new\${RUNTIME#/run}" ;;
 esac
 mount -n --move "$new" /run
-# Of which kind each is, and why: see docs/decisions.md
+# For the type of each, and why, see docs/decisions.md
 mount -n -t ramfs -o mode=0755 volumes /run/volumes
 mount -n -t ramfs -o mode=0755 besides /run/firedrill/besides
 for disk in $DISKS; do
@@ -145,7 +145,7 @@ export async function arrangeMounts(folders: WorldFolders): Promise<void> {
     SSHD: folders.sshd ?? '',
     ETCDCTL: folders.etcd?.etcdctl ?? '',
     NATS: folders.nats ?? '',
-    // The cache that this very program uses: to strip and compile a program takes longer than to run it.
+    // The cache that this program uses: stripping and compiling a program takes longer than running it.
     CACHE: process.env.NODE_COMPILE_CACHE ?? '',
     DISKS: [...members.keys()].join(' '),
     RESOLV: `nameserver ${dnsAddress}\nsearch ${etcdDomain}\noptions timeout:1 attempts:2\n`,
@@ -154,7 +154,7 @@ export async function arrangeMounts(folders: WorldFolders): Promise<void> {
   await command('env', [...Object.entries(env).map(([key, value]) => `${key}=${value}`), 'sh', '-c', script]);
 }
 
-/** The folder of the libraries that a Node of several files looks for beside its own, as that of conda-forge; empty where there are none. */
+/** The folder of the libraries that a dynamically linked Node, such as conda-forge's, looks for next to its own; empty if there are none. */
 export function librariesOf(node: string): string {
   const folder = join(dirname(dirname(node)), 'lib');
   return existsSync(folder) && readdirSync(folder).some((name) => name.startsWith('libnode.so')) ? folder : '';
@@ -167,7 +167,7 @@ export function resolverFile(): string {
   return resolve('/etc', readlinkSync(path)).replace(/^\/var\/run\//, '/run/');
 }
 
-/** The host's own, but names are asked of the VPC's DNS alone: the other sources would answer for the host. */
+/** The host's own, but names are only resolved by the VPC's DNS: the other sources would answer for the host. */
 function nameServiceSwitch(): string {
   const own = existsSync('/etc/nsswitch.conf') ? readFileSync('/etc/nsswitch.conf', 'utf8') : 'passwd: files\ngroup: files\n';
   const others = own.split('\n').filter((line) => !/^\s*hosts\s*:/.test(line));

@@ -6,7 +6,7 @@ const udp = 17;
 const icmp = 1;
 
 /**
- * The rules in nft's language: one transaction that empties the four chains and fills them again, so that no packet meets a
+ * The rules in nft's language: one transaction that empties the four chains and fills them again, so that no packet sees only
  * half of them.
  */
 export function renderRules({ borders, groups, guarded }: NetworkRules): string {
@@ -31,7 +31,7 @@ function borderLines(border: SubnetBorder, direction: 'ingress' | 'egress'): str
   return [...lines.map((words) => words.join(' ')), `${device} drop`];
 }
 
-/** What a group allows goes on to the next question; what none does meets the closing rule. */
+/** What a group allows goes on to the next check; what none allows hits the final rule. */
 function groupLines({ addresses, ingress, egress }: AddressGroup, direction: 'ingress' | 'egress'): string[] {
   const [rules, own, peer] = direction === 'ingress' ? [ingress, 'daddr', 'saddr'] : [egress, 'saddr', 'daddr'];
   if (addresses.length === 0) return [];
@@ -51,7 +51,7 @@ function matches({ protocol, peers, ports, icmp: message }: PacketRule, peer: st
     words.push(`icmp type ${message.type}`);
     if (message.code !== undefined) words.push(`icmp code ${message.code}`);
   } else if ((protocol === tcp || protocol === udp) && ports !== undefined) {
-    // nft takes a range of one port for a mistake.
+    // nft rejects a range of one port.
     const range = ports.from === ports.to ? `${ports.from}` : `${ports.from}-${ports.to}`;
     words.push(`${protocol === tcp ? 'tcp' : 'udp'} dport ${range}`);
   } else {

@@ -6,7 +6,7 @@ import { command, ip } from './commands.ts';
 const bridges = networks.map(({ bridge }) => bridge).join(', ');
 
 /**
- * The frame of the VPC's rules; what stands in it is put there by {@link createFirewall}, and until then all is open.
+ * The skeleton of the VPC's rules; {@link createFirewall} fills it, and until then everything is open.
  *
  * Network ACLs are stateless and stand at the border of a subnet, before connections are tracked. What stays within a
  * subnet doesn't pass them, nor do DNS and instance metadata, as on AWS. Security groups are stateful: a connection once
@@ -70,7 +70,7 @@ export async function buildNetwork(): Promise<void> {
   setKernel('/proc/sys/net/ipv6/conf/all/disable_ipv6', '1');
   setKernel('/proc/sys/net/ipv6/conf/default/disable_ipv6', '1');
   setKernel('/proc/sys/net/ipv4/ip_forward', '1');
-  // Neighbours in a subnet reach each other through the router, and shall go on doing so.
+  // Neighbours in a subnet reach each other through the router, and must keep doing so.
   setKernel('/proc/sys/net/ipv4/conf/all/send_redirects', '0');
   setKernel('/proc/sys/net/ipv4/conf/default/send_redirects', '0');
   // Where container engines loaded br_netfilter, traffic within a subnet would pass the router's rules.
@@ -91,7 +91,7 @@ export async function buildNetwork(): Promise<void> {
   await command('nft', ['-f', '-'], frame);
 }
 
-/** A kernel setting of this network; those that this kernel doesn't have are passed by. */
+/** A kernel setting of this network; those that this kernel doesn't have are skipped. */
 function setKernel(path: string, value: string): void {
   if (existsSync(path)) writeFileSync(path, value);
 }

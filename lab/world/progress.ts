@@ -10,7 +10,7 @@ export interface Progress {
   ready(): void;
   failed(message: string, toldAll: boolean): void;
   isReady(): boolean;
-  /** Gives each event, past and future, until the last one or until `gone`. */
+  /** Passes on each event, past and future, until the last one or until `gone`. */
   follow(listener: (event: ProgressEvent) => void, gone: AbortSignal): Promise<void>;
 }
 

@@ -15,7 +15,7 @@ import type { Lab, LabKubernetes } from './lab.ts';
 
 const lookEveryMs = 150;
 
-/** Many times what it takes, so that only a lab that will never be whole gives up. */
+/** Many times what it takes, so that only a lab that will never be healthy gives up. */
 export const wholeWithinMs = (timing: Timing): number => 60_000 + 3 * (timing.launchMs + timing.bootMs + timing.attachMs);
 
 /** Waits until the machines of all members run, for as long as the members may take. */
@@ -23,7 +23,7 @@ export async function waitUntilMachinesRun(lab: Lab): Promise<void> {
   const deadline = performance.now() + wholeWithinMs(lab.timing);
   for (;;) {
     const running = lab.hypervisor.machines().filter(({ spec }) => spec.name?.endsWith(etcdDomain)).length;
-    if (running === members.length) return lab.progress.step(`${running} machines run`);
+    if (running === members.length) return lab.progress.step(`${running} machines are running`);
     if (performance.now() > deadline) return;
     await wait(lookEveryMs);
   }
@@ -40,10 +40,10 @@ export async function waitUntilWhole(lab: Lab): Promise<ClusterHealth> {
   for (;;) {
     const cluster = await clusterHealth(lab.zone.addressOf);
     const count = cluster.members.filter((each) => each.healthy).length;
-    if (count > healthy && !cluster.whole) lab.progress.step(`${count} of ${cluster.members.length} members of etcd are healthy`);
+    if (count > healthy && !cluster.whole) lab.progress.step(`${count} of ${cluster.members.length} etcd members are healthy`);
     healthy = Math.max(healthy, count);
     if (cluster.whole) {
-      lab.progress.step(`${count} members of etcd are healthy and agree on a leader`);
+      lab.progress.step(`${count} etcd members are healthy and agree on a leader`);
       return cluster;
     }
     refuseFailure(lab);
@@ -52,7 +52,7 @@ export async function waitUntilWhole(lab: Lab): Promise<ClusterHealth> {
   }
 }
 
-/** Has a whole etcd want a user and a password, as `lab up --etcd-auth` asks for; one that was made anew wants none yet. */
+/** Enables auth on a healthy etcd, for `lab up --etcd-auth`; a rebuilt one has none yet. */
 export async function wantLogin({ zone }: Lab): Promise<void> {
   await enableAuth(zone.addressOf(members[0]!.name)!);
 }
@@ -75,13 +75,13 @@ export async function waitUntilClusterWhole(lab: Lab, kubernetes: LabKubernetes)
     }
     if (!made && status.clusterUid !== null) {
       made = await specimensMade(lab, kubernetes);
-      if (made) lab.progress.step('the API of Kubernetes answers');
+      if (made) lab.progress.step('the Kubernetes API is responding');
     }
     const ready = status.nodes.filter((node) => node.ready).length;
     if (ready > said && ready === status.nodes.length) lab.progress.step(`${ready} nodes are ready`);
     said = Math.max(said, ready);
     if (performance.now() > deadline) throw new Error(`Kubernetes did not come up: ${status.trouble}`);
-    // A look at all pods and consoles takes processor time that the cluster needs to come up.
+    // Inspecting all pods and consoles takes processor time that the cluster needs to come up.
     await wait(2 * lookEveryMs);
   }
 }
@@ -102,10 +102,10 @@ const mastersExtraMs = 120_000;
 /** Two dozen pods more, each a Node of its own. */
 const specimenExtraMs = 60_000;
 
-/** So much of a log says why. */
+/** This much of a log is enough to show the cause. */
 const toldLines = 12;
 
-/** @throws LabError when a program ends again and again on a machine; its log is kept, as the lab isn't */
+/** @throws LabError when a program keeps exiting on a machine; its log is kept, as the lab isn't */
 function refuseFailure(lab: Lab): void {
   for (const { spec } of lab.hypervisor.machines()) {
     const failure = failureIn(lab.hypervisor.consoleOf(spec.instanceId)?.text() ?? '');
@@ -116,7 +116,7 @@ function refuseFailure(lab: Lab): void {
     const from = lab.config.kubeAssets && spec.name === masterGroup ? `from ${lab.config.kubeAssets.folder}` : `on ${spec.name ?? spec.instanceId}`;
     throw new LabError(
       'start-failed',
-      `${program} ${from} ended with ${how}, and does so again and again; the end of its log, which is kept in ${file}:\n` +
+      `${program} ${from} keeps exiting, most recently with ${how}; the end of its log, which is kept in ${file}:\n` +
         lines.slice(-toldLines).map((line) => `  ${line}`).join('\n'),
     );
   }
@@ -128,7 +128,7 @@ async function specimensMade(lab: Lab, { client, specimens }: LabKubernetes): Pr
     await makeSpecimens(client, specimens);
     return true;
   } catch (error) {
-    lab.log(`the specimen workloads can't be made yet: ${error instanceof Error ? error.message : String(error)}`);
+    lab.log(`the specimen workloads can't be created yet: ${error instanceof Error ? error.message : String(error)}`);
     return false;
   }
 }

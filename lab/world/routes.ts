@@ -35,7 +35,7 @@ export function labRoutes(lab: Lab, life: { stay(): void; end(): void }): Contro
   };
 }
 
-/** Within this time a switch that is an object of the cluster is in it, unless the API doesn't answer. */
+/** A switch that is a cluster object is applied within this time, unless the API doesn't answer. */
 const appliedWithinMs = 4_000;
 /** And pods that it replaces have been replaced, unless the cluster can't. */
 const rolledOutWithinMs = 60_000;
@@ -53,13 +53,13 @@ async function switchSabotage(lab: Lab, text: string, on: boolean): Promise<Sabo
   try {
     const { name, amount } = readSabotage(text, on);
     if (Object.hasOwn(kubernetesSabotages, name) && !lab.config.kubernetes) {
-      throw new ControlError('unknown-sabotage', `the sabotage ${name} is one of Kubernetes, and lab ${lab.config.name} has none; start it with --kubernetes`);
+      throw new ControlError('unknown-sabotage', `the sabotage ${name} needs Kubernetes, and lab ${lab.config.name} has none; start it with --kubernetes`);
     }
     if (Object.hasOwn(specimenSabotages, name) && !lab.config.specimen) {
-      throw new ControlError('unknown-sabotage', `the sabotage ${name} is one of the specimen, and lab ${lab.config.name} has none; start it with --specimen`);
+      throw new ControlError('unknown-sabotage', `the sabotage ${name} needs the specimen, and lab ${lab.config.name} has none; start it with --specimen`);
     }
     if (Object.hasOwn(wrongs, name) && !lab.config.events) {
-      throw new ControlError('unknown-sabotage', `the sabotage ${name} is about events, and lab ${lab.config.name} has none; start it with --events`);
+      throw new ControlError('unknown-sabotage', `the sabotage ${name} needs events, and lab ${lab.config.name} has none; start it with --events`);
     }
     lab.sabotage.set(name, on, amount);
     await lab.etcdLies?.settled();

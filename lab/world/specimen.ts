@@ -14,13 +14,13 @@ export const specimenPrograms = (): string[][] => [linkerd, services].map((image
 
 /** Puts into the cluster what the switches of the specimen ask for. */
 export interface SpecimenSabotage {
-  /** Resolves when all switches so far are in the cluster, or when the time is over; then they follow as soon as the API lets them. */
+  /** Resolves when all switches so far are in the cluster, or on timeout; then they follow as soon as the API lets them. */
   applied(withinMs: number): Promise<void>;
-  /** Resolves when no pod that deals with events is one from before the last switch, or when the time is over. */
+  /** Resolves when every pod that handles events has been replaced since the last switch, or on timeout. */
   rolledOut(withinMs: number): Promise<void>;
 }
 
-/** What of the cluster the switches decide. */
+/** The parts of the cluster that the switches control. */
 interface Switched {
   readonly data: Readonly<Record<string, string>>;
   readonly replicas: number;
@@ -46,7 +46,7 @@ export function followSpecimenSabotage(sabotage: SabotageRegistry, client: Clien
     replicas: sabotage.isOn('gateway-single-replica') ? 1 : bank.replicas[bank.gateway],
     wrong: Object.entries(wrongs).flatMap(([name, wrong]) => (hasEvents && sabotage.isOn(name as keyof typeof wrongs) ? [wrong] : [])).join(','),
   });
-  // As it is made; a switch may be on before that.
+  // The initial state; a switch may already be on.
   let now: Switched = { data: proxyConfig.object.data as Record<string, string>, replicas: bank.replicas[bank.gateway], wrong: '' };
   let work: Promise<void> | undefined;
 

@@ -7,8 +7,8 @@ const services = [
 ];
 
 /**
- * A pod that shares its zone with another of its service while there is none in some zone: what replaces the pods of a lost zone stays where
- * it came up when that zone is back. Undefined where all are spread as at the start.
+ * A pod that shares its zone with another of its service while there is none in some zone: the replacements for a lost zone's pods stay where
+ * they are when that zone is back. Undefined if all are spread as at the start.
  */
 export function crowdedPod({ nodes, pods }: Pick<ClusterStatus, 'nodes' | 'pods'>): PodGlance | undefined {
   const zoneOf = new Map(nodes.map(({ name, zone }) => [name, zone]));

@@ -34,7 +34,7 @@ export interface LabStatus {
   readonly etcd: EtcdStatus;
   readonly members: readonly MemberStatus[];
   readonly sabotage: readonly SabotageState[];
-  /** A configuration with which `ssh` gets onto its machines, from inside; null where they have no SSH server. */
+  /** A configuration with which `ssh` can log in to its machines, from inside; null where they have no SSH server. */
   readonly sshConfig: string | null;
   /** Null in a lab without Kubernetes. */
   readonly kubernetes: (ClusterStatus & { readonly kubeconfig: string; readonly context: string; readonly auditLog: string; readonly apiServer: ApiServerStatus; readonly specimen: boolean; readonly events: boolean }) | null;
@@ -42,17 +42,17 @@ export interface LabStatus {
 
 /** Which etcd the members run. */
 export interface EtcdStatus {
-  /** As they say themselves, such as `3.4.23`; null while none answers. */
+  /** As they report it, such as `3.4.23`; null while none answers. */
   readonly version: string | null;
   /** The file that it comes from; null for the one that is installed. */
   readonly program: string | null;
-  /** It wants a user and a password. */
+  /** It requires a user and a password. */
   readonly auth: boolean;
 }
 
 /** Which API server the masters run. */
 export interface ApiServerStatus {
-  /** As it says itself, such as `v1.36.2`; null while it doesn't answer. */
+  /** As it reports it, such as `v1.36.2`; null while it doesn't answer. */
   readonly version: string | null;
   /** The folder that it comes from. */
   readonly assets: string;

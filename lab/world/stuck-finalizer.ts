@@ -18,7 +18,7 @@ export function followStuckTerminating(sabotage: SabotageRegistry, client: Clien
   let isRunning = false;
 
   async function apply({ metadata }: Pod, wanted: boolean): Promise<void> {
-    // A finalizer can't be added to what is being deleted already.
+    // A finalizer can't be added to a pod that is already being deleted.
     if ((metadata.finalizers?.includes(finalizer) ?? false) === wanted || (wanted && metadata.deletionTimestamp !== undefined)) return;
     try {
       await client.patch(pods, metadata, 'strategic', { metadata: { [wanted ? 'finalizers' : '$deleteFromPrimitiveList/finalizers']: [finalizer] } });

@@ -26,7 +26,7 @@ describe('the programs of the specimen’s images', function () {
   it('services says which there are', async () => {
     const { code, said } = await start('services', ['loans']).ended;
     assert.equal(code, 2);
-    assert.equal(said, 'there is no service "loans"; there are api-gateway, accounts, cards, pots, feed, payments, ledger, notifications\n');
+    assert.equal(said, 'there is no service "loans"; choose one of api-gateway, accounts, cards, pots, feed, payments, ledger, notifications\n');
   });
 
   it('a service ends by itself when its pod is told to: not ready first, then gone', async () => {

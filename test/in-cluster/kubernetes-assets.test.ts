@@ -60,7 +60,7 @@ describe('a lab whose masters run the Kubernetes that it was given', function ()
     const broken = `[ "$1" = --version ] && exec echo Kubernetes ${real.version}\nexec >&2\necho "I0101 starting"; echo "Error: unknown flag: --etcd-servers"; exit 3`;
     writeFileSync(join(folder, 'kube-apiserver'), `#!/bin/sh\n${broken}\n`);
     const { stderr } = await expectExit(2, 'lab', 'up', '--lab', lab, '--kubernetes', '--kube-assets', folder);
-    assert.match(stderr, /^lab \S+ did not come up: kube-apiserver from \S+ ended with 3, and does so again and again; .*\n( {2}.*\n)* {2}Error: unknown flag: --etcd-servers\n/);
+    assert.match(stderr, /^lab \S+ did not come up: kube-apiserver from \S+ keeps exiting, most recently with 3; .*\n( {2}.*\n)* {2}Error: unknown flag: --etcd-servers\n/);
     const [, kept] = /kept in (\S+):/.exec(stderr) ?? [];
     assert.match(readFileSync(kept!, 'utf8'), /^I0101 starting\nError: unknown flag: --etcd-servers\n/);
     rmSync(kept!);

@@ -133,7 +133,7 @@ describe("the lab's network and disks, as AWS changes them", () => {
   it('a disk that is pulled out takes its member down, and brings it back when it is plugged in again', async () => {
     await pullDisk();
     const { stdout } = await expectExit(0, 'lab', 'logs', 'peer-2', '--lab', lab);
-    assert.match(stdout, /kernel: \/dev\/xvdf is gone; etcd had files of it open: bus error/);
+    assert.match(stdout, /kernel: \/dev\/xvdf is gone; etcd had files open on it: bus error/);
     assert.match(stdout, /service: \/dev\/xvdf is mounted at \/var\/lib\/etcd again/);
   });
 

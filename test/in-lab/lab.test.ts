@@ -163,10 +163,10 @@ describe('the lab', () => {
 
   it('asks for what it understands', async () => {
     const wrong: [args: string[], says: RegExp][] = [
-      [['sabotage', 'no-luck', 'on'], /there is no sabotage "no-luck"; there are no-replacement, no-volume, slow-replacement/],
+      [['sabotage', 'no-luck', 'on'], /there is no sabotage "no-luck"; choose one of no-replacement, no-volume, slow-replacement/],
       [['sabotage', 'no-volume'], /sabotage no-volume needs "on" or "off"/],
       [['logs', 'peer-12'], /has no machine "peer-12"; give an instance id or one of peer-1, /],
-      [['up'], new RegExp(`lab ${lab} is up already, since .*firedrill lab down --lab ${lab}`)],
+      [['up'], new RegExp(`lab ${lab} is already up, since .*firedrill lab down --lab ${lab}`)],
     ];
     for (const [args, says] of wrong) {
       assert.match((await expectExit(2, 'lab', ...args, '--lab', lab)).stderr, says);

@@ -7,7 +7,7 @@ describe('programs of machines that do not load', () => {
   it('are told at once, and by name', async () => {
     // Outside of a lab machines' Node isn't at its place.
     const config = { kubernetes: false, kubeAssets: null, specimen: false } as WorldConfig;
-    await assert.rejects(compileAhead(config), { name: 'LabError', message: /\/lab\/roles\/etcd-member-boot\.ts of the machines does not start: .*No such file/ });
+    await assert.rejects(compileAhead(config), { name: 'LabError', message: /\/lab\/roles\/etcd-member-boot\.ts does not start: .*No such file/ });
   });
 
   it('say their own cause, out of all that Node prints', async () => {

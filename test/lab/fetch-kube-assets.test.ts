@@ -74,7 +74,7 @@ describe('the programs of Kubernetes, when no folder is named', () => {
     files.set('kube-scheduler', `${program('v1.34.3')}echo more\n`);
     const message = await refusal();
     assert.match(message, /^a lab with Kubernetes needs kube-apiserver, kube-controller-manager, kube-scheduler, which are not on the PATH, and could not be fetched:\n/);
-    assert.match(message, /\n {2}from conda-forge: micromamba is not installed\n {2}from http:\S+: kube-scheduler is not what its published SHA-512 says\nput them into /);
+    assert.match(message, /\n {2}from conda-forge: micromamba is not installed\n {2}from http:\S+: kube-scheduler does not match its published SHA-512\nput them into /);
     assert.ok(message.includes(`put them into ${cache}, or name their folder with --kube-assets`), message);
     assert.deepEqual(readdirSync(join(folder, 'firedrill')), []);
   });

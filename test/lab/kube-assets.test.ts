@@ -68,13 +68,13 @@ describe('a folder of Kubernetes programs', () => {
       },
       /: kube-apiserver is not a file\n/,
     ],
-    ['all are too old', () => kubePrograms.forEach((program) => says(program, 'Kubernetes v1.25.16')), /: kube-apiserver is v1\.25\.16, and 1\.26 is the oldest that works; kube-controller-manager is v1\.25\.16/],
+    ['all are too old', () => kubePrograms.forEach((program) => says(program, 'Kubernetes v1.25.16')), /: kube-apiserver is v1\.25\.16, and 1\.26 is the oldest supported; kube-controller-manager is v1\.25\.16/],
     ['one is newer than the API server', () => says('kube-controller-manager', 'Kubernetes v1.34.0'), /: kube-controller-manager is v1\.34\.0, newer than kube-apiserver \(v1\.33\.1\)\n/],
-    ['one is something else', () => says('kube-scheduler', 'etcd Version: 3.5.9'), /: kube-scheduler is not of Kubernetes 1: asked for its --version it said "etcd Version: 3\.5\.9"\n/],
-    ['one is of no release', () => says('kube-scheduler', 'Kubernetes v0.0.0-master+0'), /it said "Kubernetes v0\.0\.0-master\+0"\n/],
-    ['one says more than a version', () => says('kube-scheduler', 'Kubernetes v1.33.1;reboot'), /it said "Kubernetes v1\.33\.1;reboot"\n/],
-    ['one says nothing', () => put('kube-scheduler', '#!/bin/sh\nexit 3\n'), /it said "nothing, and ended with 3"\n/],
-    ['one only complains', () => put('kube-scheduler', '#!/bin/sh\necho "unknown flag" >&2\nexit 1\n'), /it said "unknown flag"\n/],
+    ['one is something else', () => says('kube-scheduler', 'etcd Version: 3.5.9'), /: kube-scheduler is not a Kubernetes 1 program: its --version printed "etcd Version: 3\.5\.9"\n/],
+    ['one is of no release', () => says('kube-scheduler', 'Kubernetes v0.0.0-master+0'), /--version printed "Kubernetes v0\.0\.0-master\+0"\n/],
+    ['one says more than a version', () => says('kube-scheduler', 'Kubernetes v1.33.1;reboot'), /--version printed "Kubernetes v1\.33\.1;reboot"\n/],
+    ['one says nothing', () => put('kube-scheduler', '#!/bin/sh\nexit 3\n'), /--version printed "nothing, and exited with 3"\n/],
+    ['one only complains', () => put('kube-scheduler', '#!/bin/sh\necho "unknown flag" >&2\nexit 1\n'), /--version printed "unknown flag"\n/],
     ['one is for another machine', () => put('kube-scheduler', '#!/no/such/interpreter\n'), /: kube-scheduler can't be run here: .*ENOENT\n/],
   ];
   for (const [what, change, message] of wrong) {
@@ -87,7 +87,7 @@ describe('a folder of Kubernetes programs', () => {
   it('is refused when it is not there, or no folder, with what would be', () => {
     const missing = join(folder, 'nope');
     assert.ok(refusal(missing).startsWith(`the lab can't run Kubernetes from ${missing}: there is no such folder\n`));
-    assert.match(refusal(join(folder, 'kube-scheduler')), /kube-scheduler: it is no folder\n/);
+    assert.match(refusal(join(folder, 'kube-scheduler')), /kube-scheduler: it is not a folder\n/);
     assert.match(refusal(missing), /\nit needs kube-apiserver, kube-controller-manager, kube-scheduler of one release from 1\.26 on, and --kube-assets or KUBEBUILDER_ASSETS to name/);
   });
 });

@@ -49,10 +49,10 @@ describe('a program for the lab', () => {
     ['is not there', () => join(folder, 'nope'), /nope as its etcd: there is no such file\n--etcd takes an etcd 3\.4 or newer/],
     ['is a folder', () => folder, /: it is not a file; name the program itself\n/],
     ['is not executable', () => put('etcd', '#!/bin/sh\n', 0o644), /: it is not executable\n/],
-    ['is something else', () => put('etcd', '#!/bin/sh\necho "redis 7"\n'), /: it is not etcd: asked for its --version it said "redis 7"\n/],
-    ['says nothing', () => put('etcd', '#!/bin/sh\nexit 3\n'), /it said "nothing, and ended with 3"\n/],
+    ['is something else', () => put('etcd', '#!/bin/sh\necho "redis 7"\n'), /: it is not etcd: its --version printed "redis 7"\n/],
+    ['says nothing', () => put('etcd', '#!/bin/sh\nexit 3\n'), /--version printed "nothing, and exited with 3"\n/],
     ['is for another machine', () => put('etcd', '#!/no/such/interpreter\n'), /: it can't be run here: .*ENOENT/],
-    ['is too old', () => saying('3.3.27'), /: it is etcd 3\.3\.27, and 3\.4 is the oldest that works\n/],
+    ['is too old', () => saying('3.3.27'), /: it is etcd 3\.3\.27, and 3\.4 is the oldest supported\n/],
   ];
   for (const [what, path, says] of wrong) {
     it(`is refused when it ${what}`, () => assert.match(refusal(path()), says));
@@ -61,6 +61,6 @@ describe('a program for the lab', () => {
   it('may be a nats-server', () => {
     const program = put('nats-server', '#!/bin/sh\n[ "$*" = --version ] && echo "nats-server: v2.15.1"\n');
     assert.equal(checkNats(program), program);
-    assert.throws(() => checkNats(saying('3.5.16')), /etcd as its nats-server: it is not nats-server: asked for its --version it said "etcd Version: 3\.5\.16"\n--nats takes a nats-server 2\.9 or newer; without it, the lab runs the one that is installed/);
+    assert.throws(() => checkNats(saying('3.5.16')), /etcd as its nats-server: it is not nats-server: its --version printed "etcd Version: 3\.5\.16"\n--nats takes a nats-server 2\.9 or newer; without it, the lab runs the installed one/);
   });
 });

@@ -34,7 +34,7 @@ describe('the list of labs', () => {
 
   it('refuses a name that is taken, and says by whom', () => {
     claim(entry('one'));
-    assert.throws(() => claim(entry('one')), refused('already-up', /lab one is up already, since 2026-01-02.*firedrill lab down --lab one/));
+    assert.throws(() => claim(entry('one')), refused('already-up', /lab one is already up, since 2026-01-02.*firedrill lab down --lab one/));
     assert.deepEqual(listLabs().length, 1);
   });
 
@@ -60,7 +60,7 @@ describe('the list of labs', () => {
   it('says what to do when a lab is not up, and which are', () => {
     assert.throws(() => requireLab('lab'), refused('not-up', /lab lab is not up \(none is up\); start it with: firedrill lab up$/));
     claim(entry('one'));
-    assert.throws(() => requireLab('two'), refused('not-up', /\(up are: one\); start it with: firedrill lab up --lab two$/));
+    assert.throws(() => requireLab('two'), refused('not-up', /\(running labs: one\); start it with: firedrill lab up --lab two$/));
   });
 
   it('does not take a folder for its own that holds something else', () => {

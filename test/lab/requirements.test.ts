@@ -41,7 +41,7 @@ describe('what a lab needs of the system', () => {
         tryNamespaces: () => 'unshare: unshare failed: Operation not permitted',
         setting: (asked) => (asked === name ? value : undefined),
       });
-      assert.match(message, /may not make the namespaces that a lab is made of: unshare: unshare failed: Operation not permitted/);
+      assert.match(message, /is not allowed to create the namespaces that a lab needs: unshare: unshare failed: Operation not permitted/);
       assert.ok(message.endsWith(`${name} is ${value} here; as root: ${remedy}`), message);
     });
   }

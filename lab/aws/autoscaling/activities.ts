@@ -5,7 +5,7 @@ import type { Activity, Group, Subnet } from '../state.ts';
 /** AWS keeps six weeks of them; the lab keeps this many for each group. */
 const mostActivities = 200;
 
-/** A moment as it stands in causes: to the second, in UTC. */
+/** A moment as it appears in causes: to the second, in UTC. */
 export const causeTime = (at: Date = new Date()): string => `${at.toISOString().slice(0, 19)}Z`;
 
 export function beginActivity(

@@ -28,7 +28,7 @@ export const describeAutoScalingGroups: Action = {
   },
 };
 
-/** Here values are compared as they are: Auto Scaling's filters know no wildcards. */
+/** Here values are compared as they are: Auto Scaling's filters have no wildcards. */
 function groupFilter(params: Params): (group: Group) => boolean {
   const tests = params.list('Filters').map((filter) => {
     const name = filter.required('Name');
@@ -82,7 +82,7 @@ function groupView(cloud: Cloud, group: Group): XmlObject {
   };
 }
 
-/** A member as it stands in its group. */
+/** A member as it appears in its group. */
 export function memberView(cloud: Cloud, member: GroupMember): XmlObject {
   const { id: LaunchTemplateId, name: LaunchTemplateName, version: Version } = member.launchTemplate;
   return {

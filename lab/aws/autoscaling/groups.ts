@@ -93,7 +93,7 @@ const createAutoScalingGroup: Action = {
   },
 };
 
-/** The group looks at once, then at its period, until it is gone. */
+/** The group reconciles at once, then periodically, until it is deleted. */
 function watch(cloud: Cloud, group: Group): void {
   cloud.timers.after(0, () => reconcile(cloud, group));
   const stop = cloud.timers.every(cloud.timing.groupPeriodMs, () => {
@@ -165,14 +165,14 @@ function readSubnets(cloud: Cloud, params: Params): string[] | undefined {
   return zones.length > 0 ? zones.map((zone) => all.find((subnet) => subnet.zone === zone && subnet.cidr !== undefined)!.id) : undefined;
 }
 
-/** What EC2 says about the template stands in a `ValidationError` here. */
+/** EC2's errors about the template are wrapped in a `ValidationError` here. */
 function readTemplate(cloud: Cloud, params: Params, caller: Caller): LaunchTemplateChoice {
   const choice = params.child('LaunchTemplate');
   try {
     const template = templateNamed(cloud, choice.string('LaunchTemplateId'), choice.string('LaunchTemplateName'));
     const version = choice.string('Version') ?? '$Default';
     const { data } = templateVersion(template, version);
-    // Whoever gives a group its template could launch from it himself.
+    // Whoever gives a group its template must be allowed to launch from it.
     const needed = ['ec2:RunInstances', ...(data.profile === undefined ? [] : ['iam:PassRole'])];
     if (needed.some((right) => isDenied(cloud, caller, right, { 'ec2:LaunchTemplate': `arn:aws:ec2:${cloud.region}:${cloud.accountId}:launch-template/${template.id}` })) || !mayLaunchWith(cloud, caller, data)) {
       throw new AwsError('AccessDenied', `You are not authorized to use launch template: ${template.id}`, 403);
@@ -185,7 +185,7 @@ function readTemplate(cloud: Cloud, params: Params, caller: Caller): LaunchTempl
   }
 }
 
-/** A group looks at its template when it is given one, not when the template changes later under `$Latest` or `$Default`. */
+/** A group validates its template when it is given one, not when the template changes later under `$Latest` or `$Default`. */
 function checkFullyFormed(cloud: Cloud, data: LaunchData): void {
   try {
     checkLaunchable(cloud, data);

@@ -32,7 +32,7 @@ const describeAutoScalingInstances: Action = {
     return {
       AutoScalingInstances: page.items.map(({ group, member }) => ({
         ...memberView(cloud, member),
-        // Upper case here, capitalised in DescribeAutoScalingGroups: so it is in AWS.
+        // Upper case here, capitalised in DescribeAutoScalingGroups: AWS does the same.
         HealthStatus: member.health.toUpperCase(),
         AutoScalingGroupName: group.name,
       })),

@@ -56,7 +56,7 @@ export function launchMember(cloud: Cloud, group: Group): void {
   }
 }
 
-/** An error of EC2 as it stands in the activity of a group. */
+/** An EC2 error as it appears in a group's activity. */
 function reasonOf({ code, message }: AwsError): string {
   const ending = 'Launching EC2 instance failed.';
   const words = code === 'SpotMaxPriceTooLow' ? `Could not launch Spot Instances. ${code} - ${message}` : message;

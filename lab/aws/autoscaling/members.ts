@@ -49,7 +49,7 @@ function removeMember(cloud: Cloud, group: Group, member: GroupMember): void {
   if (group.deleting && group.members.size === 0) cloud.state.groups.delete(group.name);
 }
 
-/** EC2 changed an instance's state: what its group makes of it at once, without waiting for its next look. */
+/** EC2 changed an instance's state: its group's immediate reaction, without waiting for the next reconciliation. */
 export function followInstance(cloud: Cloud, instance: Instance): void {
   const found = memberOf(cloud, instance.id);
   if (found === undefined) return;
@@ -66,10 +66,10 @@ export function followInstance(cloud: Cloud, instance: Instance): void {
   }
 }
 
-/** Failed launches are tried again at ever longer intervals, up to this many of the group's periods. */
+/** Failed launches are retried at growing intervals, up to this many of the group's periods. */
 const longestBackoffPeriods = 8;
 
-/** A launch has failed: the next one waits, the longer the more have failed in a row. */
+/** A launch has failed: the next one waits, longer with each consecutive failure. */
 export function delayLaunches(cloud: Cloud, group: Group): void {
   group.launchFailures++;
   const periods = Math.min(2 ** (group.launchFailures - 1), longestBackoffPeriods);

@@ -5,7 +5,7 @@ import { launchMember } from './launching.ts';
 import { isSuspended, standing, terminateMember } from './members.ts';
 
 /**
- * One look of a group at what it has. The unhealthy are terminated first; what is missing is launched at the next look,
+ * One reconciliation of a group. Unhealthy members are terminated first; replacements are launched at the next one,
  * so a group of one is empty for a while, as in AWS.
  */
 export function reconcile(cloud: Cloud, group: Group): void {

@@ -18,7 +18,7 @@ export interface TrailRecord {
     readonly accessKeyId: string;
     readonly userName: string;
   };
-  /** Whole seconds, as all times of CloudTrail. */
+  /** Whole seconds, like all CloudTrail times. */
   readonly eventTime: string;
   readonly eventSource: string;
   readonly eventName: string;
@@ -49,7 +49,7 @@ export interface Answered {
   readonly sourceAddress: string;
   readonly userAgent: string;
   readonly requestId: string;
-  /** Of a form; JSON bodies have none. */
+  /** The form parameters; JSON bodies have none. */
   readonly params: Params | undefined;
   readonly result: XmlObject | undefined;
   readonly error: { readonly code: string; readonly message: string } | undefined;
@@ -84,7 +84,7 @@ export function recordOf({ region, accountId }: Cloud, call: Answered): TrailRec
 
 const faultsOfTheService = new Set(['InternalError', 'InsufficientInstanceCapacity', 'Unavailable', 'ServiceUnavailable']);
 
-/** EC2's errors say in CloudTrail whose fault they are. */
+/** In CloudTrail, EC2's error codes say whose fault they are. */
 function errorCode(protocol: Answered['protocol'], code: string): string {
   if (protocol !== 'ec2') return code;
   return `${faultsOfTheService.has(code) ? 'Server' : 'Client'}.${code}`;
@@ -92,7 +92,7 @@ function errorCode(protocol: Answered['protocol'], code: string): string {
 
 const lowerFirst = (text: string): string => text.replace(/^[A-Z]+(?=[A-Z][a-z])|^[A-Z]/, (start) => start.toLowerCase());
 
-/** What every call has, and CloudTrail tells elsewhere or not at all. */
+/** What every call has, and CloudTrail records elsewhere or not at all. */
 const apart = /^(Action|Version|AWSAccessKeyId|Signature\w*|Timestamp|X-Amz-.*)$/;
 /** May hold secrets: CloudTrail says only that they were there. */
 const sensitive = new Set(['UserData']);
@@ -125,7 +125,7 @@ const ec2Lists: Readonly<Record<string, readonly [list: string, one: string]>> =
   IpRanges: ['ipRanges', 'item'],
 };
 
-/** The form says nothing of types; keys and values of tags are texts, whatever they look like. */
+/** The form says nothing of types; keys and values of tags are strings, whatever they look like. */
 function scalar(name: string, text: string): Json {
   if (/^(key|value)$/i.test(name)) return text;
   if (text === 'true' || text === 'false') return text === 'true';

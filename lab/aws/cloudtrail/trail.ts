@@ -4,13 +4,13 @@ import { recordOf, type Answered, type TrailRecord } from './record.ts';
 
 /** What a lab's CloudTrail remembers, and where it writes it down. */
 export interface Trail {
-  /** Takes a call down; it can be looked up, and is in the file, once it is delivered. */
+  /** Records a call; it can be looked up, and is in the file, once it is delivered. */
   add(call: Answered): void;
   /** What has been delivered, newest first. */
   delivered(): readonly TrailRecord[];
 }
 
-/** Reads come by the thousand, and must not wash out what was changed. */
+/** Reads come by the thousand, and must not push out the records of changes. */
 const most = { changes: 4_000, reads: 1_000 };
 const largestFileBytes = 5_000_000;
 /** CloudTrail says within 5 minutes on average, and up to 15. */
@@ -18,8 +18,8 @@ const delayMs = { fast: 1_000, aws: 300_000 } as const;
 const secondMs = 1_000;
 
 /**
- * @param file where records of calls that changed something go, one a line; when it has grown large it is moved to `<file>.1`,
- * in place of the one before
+ * @param file where records of calls that changed something go, one per line; when it has grown large it is moved to `<file>.1`,
+ * replacing the previous one
  */
 export function createTrail(cloud: Cloud, file: string | undefined): Trail {
   const changes: TrailRecord[] = [];

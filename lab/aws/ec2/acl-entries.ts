@@ -4,7 +4,7 @@ import type { XmlObject } from '../protocol/xml.ts';
 import type { AclEntry, NetworkAcl } from '../state.ts';
 import { checkCidr, checkIpv6Cidr } from './cidr.ts';
 
-/** The numbers of the closing rules, which the console shows as `*`. The second one is there where the VPC has IPv6. */
+/** The numbers of the closing rules, which the console shows as `*`. The second one exists if the VPC has IPv6. */
 const closingRule = 32_767;
 const closingIpv6Rule = 32_768;
 const protocolNumbers: Readonly<Record<string, string>> = { all: '-1', tcp: '6', udp: '17', icmp: '1', icmpv6: '58' };
@@ -40,7 +40,7 @@ export function readEntryKey(params: Params): EntryKey {
   return { ruleNumber, egress: params.boolean('Egress')! };
 }
 
-/** Reads a whole rule. Throws EC2's errors for what can't be. */
+/** Reads a whole rule. Throws EC2's errors for invalid input. */
 export function readEntry(params: Params): AclEntry {
   const key = readEntryKey(params);
   const asked = params.required('Protocol').toLowerCase();
@@ -85,7 +85,7 @@ function readIcmp(params: Params): AclEntry['icmp'] {
   return { type: icmp.integer('Type') ?? -1, code: icmp.integer('Code') ?? -1 };
 }
 
-/** A network ACL that was just made lets nothing through; that of a VPC lets all through. */
+/** A new network ACL lets nothing through; a VPC's default ACL lets everything through. */
 export function openEntries(ipv6: boolean): AclEntry[] {
   const open = { protocol: '-1', action: 'allow', cidr: undefined, ipv6Cidr: undefined, ports: undefined, icmp: undefined } as const;
   return [true, false].flatMap((egress) => [

@@ -34,7 +34,7 @@ export function takeAddress(state: State, subnet: Subnet, wanted?: string): stri
 const noFreeAddress = ({ id }: Subnet): AwsError =>
   new AwsError('InsufficientFreeAddressesInSubnet', `The specified subnet does not have enough free addresses: ${id}`);
 
-/** The one IPv6 address of an instance, where its subnet has such: with the same end as its other one. */
+/** The one IPv6 address of an instance, if its subnet has IPv6: it ends like its IPv4 address. */
 export function ipv6AddressOf(state: State, { subnetId, address }: Instance): string | undefined {
   const { cidr, ipv6Cidr } = state.subnets.get(subnetId) ?? {};
   if (cidr === undefined || ipv6Cidr === undefined) return undefined;

@@ -72,7 +72,7 @@ export async function eraseVolumes(cloud: Cloud, { id }: Instance): Promise<void
   await Promise.all(held.map((volume) => cloud.hypervisor.eraseVolume(volume.id)));
 }
 
-/** An instance has died: its volumes are free again, or go with it where `DeleteOnTermination` says so. */
+/** An instance has died: its volumes are free again, or are deleted with it if `DeleteOnTermination` says so. */
 export async function releaseVolumes(cloud: Cloud, instance: Instance): Promise<void> {
   const held = [...cloud.state.volumes.values()].filter((volume) => volume.attachment?.instanceId === instance.id);
   await Promise.all(

@@ -1,7 +1,7 @@
 import { isIPv6 } from 'node:net';
 import { AwsError } from '../protocol/errors.ts';
 
-/** Throws `InvalidParameterValue` in EC2's words when this is no IPv4 network in CIDR notation. */
+/** Throws `InvalidParameterValue` in EC2's words when this is not an IPv4 network in CIDR notation. */
 export function checkCidr(cidr: string, parameter: string): void {
   const [address = '', prefix = '', more] = cidr.split('/');
   const numbers = address.split('.');

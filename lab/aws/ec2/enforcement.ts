@@ -4,7 +4,7 @@ import type { AclEntry, FlowRule, Instance, NetworkAcl, Subnet } from '../state.
 import { orderedEntries } from './acl-entries.ts';
 import { addressesOf } from './addresses.ts';
 
-/** What a record of ports leaves open. */
+/** The wildcard in a port range. */
 const any = -1;
 const everywhere = '0.0.0.0/0';
 const protocolNumbers: Readonly<Record<string, number>> = { tcp: 6, udp: 17, icmp: 1, icmpv6: 58 };
@@ -12,7 +12,7 @@ const protocolNumbers: Readonly<Record<string, number>> = { tcp: 6, udp: 17, icm
 /**
  * Makes packets follow the network ACLs and security groups as they are now. Resolves when they do.
  *
- * @throws when the machinery couldn't; the rules before then still hold
+ * @throws when the machinery couldn't; the previous rules still apply then
  */
 export function networkChanged(cloud: Cloud): Promise<void> {
   return cloud.hypervisor.applyNetwork(networkRules(cloud));
@@ -23,12 +23,12 @@ export function networkFollows(cloud: Cloud): void {
   background(cloud, 'a change of the network', () => networkChanged(cloud));
 }
 
-/** Sabotage: whatever ACL the subnet gets from now on, packets go by these rules until the next reset. */
+/** Sabotage: whatever ACL the subnet gets from now on, packets follow these rules until the next reset. */
 export function holdBorder(cloud: Cloud, subnetId: string, acl: NetworkAcl): void {
   if (!cloud.held.borders.has(subnetId)) cloud.held.borders.set(subnetId, acl.entries);
 }
 
-/** Sabotage: whatever groups the instance gets from now on, packets go by these. */
+/** Sabotage: whatever groups the instance gets from now on, packets follow these. */
 export function holdGroups(cloud: Cloud, instance: Instance): void {
   if (!cloud.held.groups.has(instance.id)) cloud.held.groups.set(instance.id, instance.securityGroupIds);
 }
@@ -42,7 +42,7 @@ function networkRules(cloud: Cloud): NetworkRules {
   };
 }
 
-/** None where there is IPv6 alone. */
+/** None for an IPv6-only subnet. */
 function borderOf(cloud: Cloud, { id, zone, cidr }: Subnet): SubnetBorder[] {
   if (cidr === undefined) return [];
   const association = cloud.state.aclAssociations.get(id)!;

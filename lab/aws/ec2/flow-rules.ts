@@ -18,7 +18,7 @@ const protocolNames: Readonly<Record<string, string>> = {
 /** The parameters that say which rules are meant: in full, or the short form for a single one. */
 export const flowParameters = ['IpPermissions', 'IpProtocol', 'FromPort', 'ToPort', 'CidrIp'] as const;
 
-/** The rules that a call names, one for each peer. Throws EC2's errors for what can't be. */
+/** The rules that a call names, one for each peer. Throws EC2's errors for invalid input. */
 export function readFlowRules(cloud: Cloud, params: Params): FlowRule[] {
   const permissions = params.list('IpPermissions');
   if (permissions.length === 0 && !params.has('IpProtocol')) {
@@ -65,7 +65,7 @@ function readRule(params: Params, peer: FlowRule['peer'], description: string | 
   return { ...base, from, to };
 }
 
-/** Two rules are one when they let through the same; description and id don't count. */
+/** Two rules are the same when they allow the same traffic; description and id don't count. */
 export function isSameRule(a: FlowRule, b: FlowRule): boolean {
   return keyOf(a) === keyOf(b) && JSON.stringify(a.peer) === JSON.stringify(b.peer);
 }
@@ -121,7 +121,7 @@ export const openEgress = (ipv6: boolean): FlowRule[] => [
   ...(ipv6 ? [openRule({ ipv6Cidr: '::/0' })] : []),
 ];
 
-/** Lets all through, from or to one place. */
+/** Allows all traffic, from or to one place. */
 export function openRule(peer: FlowRule['peer']): FlowRule {
   return { id: newId('sgr'), protocol: '-1', from: undefined, to: undefined, peer, description: undefined };
 }

@@ -2,7 +2,7 @@ import type { Cloud } from '../cloud.ts';
 import type { XmlObject } from '../protocol/xml.ts';
 import type { FurtherInterface, Instance } from '../state.ts';
 
-/** Those of an instance besides its first, in the order of their devices. */
+/** An instance's secondary interfaces, in device order. */
 export const furtherInterfacesOf = ({ state }: Cloud, { id, state: is }: Instance): FurtherInterface[] =>
   is === 'terminated' ? [] : [...state.interfaces.values()].filter(({ attachment }) => attachment?.instanceId === id).sort((a, b) => a.attachment!.deviceIndex - b.attachment!.deviceIndex);
 

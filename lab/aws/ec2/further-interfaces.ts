@@ -8,7 +8,7 @@ import { subnetNamed } from './launch.ts';
 import { checkGroups } from './security-group-lookup.ts';
 import { vpcOf } from './vpc-lookup.ts';
 
-/** The lab's machines have one card in a network of IPv4: a further one can be where there is IPv6 alone, and carries no packets. */
+/** The lab's machines have one IPv4 interface: a secondary one can only be in an IPv6-only subnet, and carries no packets. */
 const createNetworkInterface: Action = {
   parameters: ['SubnetId', 'SecurityGroupId', 'Description'],
   accepted: ['ClientToken'],

@@ -8,7 +8,7 @@ import { instancesNamed } from './describe-instances.ts';
 import { attachmentsOf } from './instance-view.ts';
 import { changeGroups, groupSet } from './network-interfaces.ts';
 
-/** What can be changed of an instance, and how; one of them a call, as in AWS. */
+/** The attributes of an instance that can be changed, and how; one per call, as in AWS. */
 const changes: Readonly<Record<string, (cloud: Cloud, instance: Instance, params: Params) => Promise<void>>> = {
   GroupId: (cloud, instance, params) => changeGroups(cloud, instance, params.strings('GroupId')),
   async BlockDeviceMapping(cloud, instance, params) {

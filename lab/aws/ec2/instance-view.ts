@@ -48,7 +48,7 @@ export function instanceView(cloud: Cloud, instance: Instance): XmlObject {
     stateReason: instance.state === 'running' ? undefined : instance.stateReason && { ...instance.stateReason },
     iamInstanceProfile: instance.profileArn === undefined ? undefined : { arn: instance.profileArn },
     architecture: 'x86_64',
-    // Such an instance can be stopped. Its root disk is no volume here: it begins empty each time.
+    // Such an instance can be stopped. Its root disk is not a volume here: it begins empty each time.
     rootDeviceType: 'ebs',
     rootDeviceName: '/dev/xvda',
     blockDeviceMapping: attachmentsOf(cloud, instance),
@@ -61,7 +61,7 @@ export function instanceView(cloud: Cloud, instance: Instance): XmlObject {
   };
 }
 
-/** The volumes of an instance as they stand in answers. */
+/** The volumes of an instance as they appear in responses. */
 export function attachmentsOf(cloud: Cloud, instance: Instance): XmlObject[] {
   const devices: XmlObject[] = [];
   for (const { id, attachment } of cloud.state.volumes.values()) {

@@ -67,7 +67,7 @@ const runInstances: Action = {
   },
 };
 
-/** What the call says counts before what its launch template says. */
+/** The call's parameters override its launch template's. */
 function mergedData(cloud: Cloud, params: Params) {
   const own = readLaunchData(params);
   if (!params.has('LaunchTemplate')) return own;
@@ -98,7 +98,7 @@ function chooseSubnet(cloud: Cloud, params: Params): Subnet {
 
 const terminateInstances: Action = {
   parameters: ['InstanceId', 'SkipOsShutdown'],
-  // Forced is who doesn't shut down in time, and so is everybody here.
+  // Force applies to instances that don't shut down in time, and the lab forces those anyway.
   accepted: ['Force'],
   run(cloud, params) {
     params.requireList('InstanceId');
@@ -137,7 +137,7 @@ const startInstances: Action = {
     params.requireList('InstanceId');
     const instances = instancesNamed(cloud, params.strings('InstanceId'));
     checkStates(instances, ['stopped', 'pending', 'running'], 'started');
-    // The call is accepted all the same: only the start fails.
+    // The call is still accepted: only the start fails.
     const isSealed = ({ id }: Instance): boolean =>
       isDenied(cloud, caller, 'kms:CreateGrant') &&
       [...cloud.state.volumes.values()].some(({ attachment, kmsKeyId }) => attachment?.instanceId === id && kmsKeyId !== undefined);
@@ -160,7 +160,7 @@ const rebootInstances: Action = {
   },
 };
 
-/** All or nothing: one instance in the wrong state, and none of the call is touched. */
+/** All or nothing: one instance in the wrong state, and none of them is touched. */
 function checkStates(instances: readonly Instance[], states: readonly InstanceState[], wanted: string): void {
   const wrong = instances.find((instance) => !states.includes(instance.state));
   if (wrong === undefined) return;

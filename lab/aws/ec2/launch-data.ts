@@ -20,7 +20,7 @@ export const launchDataParameters = [
   'LicenseSpecification',
 ] as const;
 
-/** Real parameters of a launch without an equivalent in the lab: taken and kept from having any effect. */
+/** Real parameters of a launch without an equivalent in the lab: accepted and ignored. */
 export const launchDataAccepted = [
   'Monitoring',
   'EbsOptimized',
@@ -30,7 +30,7 @@ export const launchDataAccepted = [
 
 const mostUserDataBytes = 16_384;
 
-/** Reads what RunInstances and CreateLaunchTemplate have in common. Throws EC2's errors for what can't be. */
+/** Reads what RunInstances and CreateLaunchTemplate have in common. Throws EC2's errors for invalid input. */
 export function readLaunchData(params: Params): LaunchData {
   const imageId = params.string('ImageId');
   if (imageId !== undefined && !/^ami-([0-9a-f]{8}|[0-9a-f]{17})$/.test(imageId)) {

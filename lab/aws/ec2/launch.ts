@@ -64,10 +64,10 @@ function profileArn({ accountId }: Cloud, profile: LaunchData['profile']): strin
 /** Dollars an hour: what the cheapest spot instance costs in the lab. */
 const spotPrice = 0.0161;
 
-/** Dollars an hour: EC2 takes no bid that isn't higher. */
+/** Dollars an hour: EC2 rejects bids up to this. */
 const noBid = 0.001;
 
-/** What EC2 sees in launch data before it asks whether there is an instance to be had. Throws its errors. */
+/** EC2's validation of launch data, before it checks for capacity. Throws its errors. */
 export function checkLaunchable(cloud: Cloud, { imageId, spotMaxPrice, securityGroupIds }: LaunchData): void {
   if (imageId !== undefined) checkImage(imageId);
   if (spotMaxPrice !== undefined && Number(spotMaxPrice) <= noBid) {
@@ -84,7 +84,7 @@ function checkPrice(maxPrice: string | undefined): void {
   );
 }
 
-/** The lab has every image but those whose number is all zeros: so that there is one that isn't there. */
+/** The lab has every image but those whose number is all zeros: so that a missing image can be tested. */
 function checkImage(imageId: string): void {
   if (!/^ami-0+$/.test(imageId)) return;
   throw new AwsError('InvalidAMIID.NotFound', `The image id '[${imageId}]' does not exist`);

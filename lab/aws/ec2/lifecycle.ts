@@ -25,7 +25,7 @@ export interface LaunchRequest {
   readonly address?: string | undefined;
   /** On top of the profile's launch time. */
   readonly extraLaunchMs?: number;
-  /** Why it will be terminated in place of running. */
+  /** Why it will be terminated instead of running. */
   readonly launchFailure?: Reason | undefined;
 }
 
@@ -62,7 +62,7 @@ export function launchInstance(cloud: Cloud, request: LaunchRequest): Instance {
   return instance;
 }
 
-/** From `pending` to `running` to a machine that boots; not, when it was terminated or stopped meanwhile. */
+/** From `pending` to `running` to a machine that boots; unless it was terminated or stopped meanwhile. */
 function comeUp(cloud: Cloud, instance: Instance, extraLaunchMs: number, fail?: () => void): void {
   const { launchedAt } = instance;
   const isThisTime = (state: InstanceState): boolean => instance.state === state && instance.launchedAt === launchedAt;
@@ -79,7 +79,7 @@ function comeUp(cloud: Cloud, instance: Instance, extraLaunchMs: number, fail?: 
 /**
  * A stopped instance starts again: the same address and volumes, all processes new. Does nothing in other states.
  *
- * @param failure why it will be stopped again in place of running
+ * @param failure why it will be stopped again instead of running
  */
 export function startInstance(cloud: Cloud, instance: Instance, failure?: Reason): void {
   if (instance.state !== 'stopped') return;
@@ -89,7 +89,7 @@ export function startInstance(cloud: Cloud, instance: Instance, failure?: Reason
   comeUp(cloud, instance, 0, failure && (() => change(cloud, instance, 'stopped', failure)));
 }
 
-/** The operating system starts again: the same state, address and volumes, all processes new. Does nothing to one that doesn't run. */
+/** The operating system starts again: the same state, address and volumes, all processes new. Does nothing to one that isn't running. */
 export function rebootInstance(cloud: Cloud, instance: Instance): void {
   if (instance.state !== 'running' || !instance.booted || instance.rebooting) return;
   instance.rebooting = true;
@@ -127,7 +127,7 @@ function boot(cloud: Cloud, instance: Instance): void {
   );
 }
 
-/** No packet of a machine goes before the rules about it stand. */
+/** A machine sends no packet before its rules are in place. */
 async function startGuarded(cloud: Cloud, machine: MachineSpec): Promise<void> {
   await networkChanged(cloud);
   await cloud.hypervisor.start(machine);
@@ -172,7 +172,7 @@ function end(cloud: Cloud, instance: Instance, reason: Reason, transition: strin
   });
 }
 
-/** The machine's first process ended by itself: what becomes of the instance is its shutdown behaviour. */
+/** The machine's first process ended by itself: the instance follows its shutdown behaviour. */
 export function machineExited(cloud: Cloud, instanceId: string): void {
   const instance = cloud.state.instances.get(instanceId);
   if (instance === undefined || instance.state !== 'running' || instance.rebooting) return;
@@ -229,7 +229,7 @@ async function kill(cloud: Cloud, instance: Instance): Promise<void> {
       await cloud.hypervisor.kill(instance.id);
     }
   } catch (error) {
-    // The state must go on all the same: a group waits for it.
+    // The state must still advance: a group waits for it.
     cloud.trouble(`the machine ${instance.id} could not be killed`, error);
   }
 }

@@ -131,7 +131,7 @@ const replaceNetworkAclAssociation: Action = {
     const acl = aclNamed(cloud, params.required('NetworkAclId'));
     const before = cloud.state.networkAcls.get(old.aclId)!;
     if (acl.vpcId !== before.vpcId) throw new AwsError('InvalidParameterValue', `Network ACL ${acl.id} and subnet ${old.subnetId} belong to different networks.`);
-    // Going back is going to an ACL that is older than the one in place.
+    // A restore is a change to an ACL that is older than the current one.
     if (cloud.sabotage.isOn('acl-stays') && acl.sequence < before.sequence) holdBorder(cloud, old.subnetId, before);
     const association: AclAssociation = { id: newId('aclassoc'), subnetId: old.subnetId, aclId: acl.id };
     cloud.state.aclAssociations.set(old.subnetId, association);

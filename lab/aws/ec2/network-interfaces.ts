@@ -12,7 +12,7 @@ import { holdGroups, networkChanged } from './enforcement.ts';
 import { furtherView } from './further-interface-view.ts';
 import { checkGroups } from './security-group-lookup.ts';
 
-/** Those whose first interface there is. */
+/** The instances that still have their primary interface. */
 const interfacesOf = (cloud: Cloud): Instance[] =>
   [...cloud.state.instances.values()].filter((instance) => instance.state !== 'terminated');
 
@@ -41,7 +41,7 @@ export async function changeGroups(cloud: Cloud, instance: Instance, groupIds: r
   const groups = checkGroups(cloud, groupIds, cloud.state.subnets.get(instance.subnetId));
   const age = (ids: readonly string[]): number =>
     Math.max(...ids.map((id) => cloud.state.securityGroups.get(id)?.sequence ?? 0));
-  // Going back is going to groups that are older than those in place.
+  // A restore is a change to groups that are older than the current ones.
   const isBack = age(groups) < age(instance.securityGroupIds);
   if (isBack && cloud.sabotage.isOn('groups-stay')) holdGroups(cloud, instance);
   instance.securityGroupIds = groups;
@@ -123,7 +123,7 @@ const describeNetworkInterfaces: Action = {
   },
 };
 
-/** AWS's own machines have interfaces, too: only their words tell whose they are. */
+/** AWS's own machines have interfaces, too: only their descriptions tell whose they are. */
 function balancerInterfaces({ state, accountId }: Cloud): Listed[] {
   return [...state.balancing.balancers.values()].flatMap(({ arn, nodes }) => {
     const description = `ELB ${arn.split(':loadbalancer/')[1]}`;
@@ -137,7 +137,7 @@ function balancerInterfaces({ state, accountId }: Cloud): Listed[] {
   });
 }
 
-/** The groups of an instance as they stand in answers. */
+/** The groups of an instance as they appear in responses. */
 export function groupSet(cloud: Cloud, instance: Instance): XmlObject[] {
   return instance.securityGroupIds.map((groupId) => ({
     groupId,
@@ -180,7 +180,7 @@ export function interfaceView(cloud: Cloud, instance: Instance): XmlObject {
   };
 }
 
-/** Always the same for an interface; locally administered, so that it is nobody's. */
+/** Always the same for an interface; locally administered, so that it belongs to no vendor. */
 function macAddress(interfaceId: string): string {
   const bytes = createHash('sha256').update(interfaceId).digest().subarray(0, 5);
   return ['02', ...[...bytes].map((byte) => byte.toString(16).padStart(2, '0'))].join(':');

@@ -4,10 +4,10 @@ import type { LaunchData, Subnet } from '../state.ts';
 import { openEgress, openRule } from './flow-rules.ts';
 import { vpcOf } from './vpc-lookup.ts';
 
-/** As the console of EC2 calls those that it makes for people who choose none. */
+/** The EC2 console's name for the group that it creates when none is chosen. */
 const name = 'launch-wizard-1';
 
-/** Sabotage: the same launch, with a security group besides that is open to everybody. */
+/** Sabotage: the same launch, with an extra security group that is open to everybody. */
 export function withOpenGroup(cloud: Cloud, data: LaunchData, subnet: Subnet): LaunchData {
   const { securityGroups } = cloud.state;
   const { vpcId } = subnet;

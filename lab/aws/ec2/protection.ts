@@ -1,11 +1,11 @@
 import { AwsError } from '../protocol/errors.ts';
 import type { Instance } from '../state.ts';
 
-/** What keeps calls from terminating an instance: protection from being stopped is protection from that, too. */
+/** What keeps calls from terminating an instance: stop protection prevents that, too. */
 const terminationGuards = ['disableApiTermination', 'disableApiStop'] as const;
 
 /**
- * Protection works by zone: one protected instance keeps all that the call names in its zone, and the others are terminated
+ * Protection works by zone: one protected instance saves all named instances in its zone, and the others are terminated
  * although the call fails.
  *
  * @returns what may be terminated, and the error that the call ends with

@@ -38,7 +38,7 @@ const assignPrivateIpAddresses: Action = {
     if (wanted.length === 0 && count === undefined) {
       throw missingParameter('privateIpAddresses or secondaryPrivateIpAddressCount');
     }
-    // An address that this interface has already is no news.
+    // An address that this interface has already is skipped.
     const fresh = wanted.filter((address) => !addressesOf(instance).includes(address));
     const more = count ?? fresh.length;
     if (addressesOf(instance).length + more > addressLimitOf(instance.instanceType)) {

@@ -79,7 +79,7 @@ const deleteSecurityGroup: Action = {
   },
 };
 
-/** An interface has it, or another group's rule speaks of it. */
+/** An interface has it, or another group's rule refers to it. */
 function isNeeded(cloud: Cloud, group: SecurityGroup): boolean {
   const { instances, interfaces, securityGroups } = cloud.state;
   const placed = [...instances.values()].filter(({ state }) => state !== 'terminated');

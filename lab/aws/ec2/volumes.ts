@@ -75,7 +75,7 @@ const createVolume: Action = {
   },
 };
 
-/** AWS's own key is no customer's: nobody needs a right to it. */
+/** AWS's own key is not a customer key: nobody needs permission to use it. */
 function readKey({ region, accountId }: Cloud, params: Params): string | undefined {
   const key = params.string('KmsKeyId');
   if (key === undefined || key.endsWith('alias/aws/ebs')) return undefined;
@@ -158,7 +158,7 @@ function checkAttachable(cloud: Cloud, volume: Volume, instance: Instance, devic
       `Invalid value '${device}' for unixDevice. Attachment point ${device} is already in use`,
     );
   }
-  // AWS's own words for a volume that its storage layer won't let go: a client that retries will hear it again.
+  // AWS's own words for a volume that its storage layer won't let go: a client that retries will get it again.
   if (cloud.sabotage.isOn('no-volume') || volume.stuck) throw new AwsError('IncorrectState', `${volume.id} is not 'available'.`);
 }
 

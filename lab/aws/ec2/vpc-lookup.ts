@@ -5,10 +5,10 @@ import type { State, Vpc } from '../state.ts';
 
 export const vpcsOf = ({ vpc, peers }: Pick<State, 'vpc' | 'peers'>): readonly Vpc[] => [vpc, ...peers];
 
-/** That of something that is there, such as a subnet. */
+/** The VPC of an existing resource, such as a subnet. */
 export const vpcOf = ({ state }: Cloud, { vpcId }: { readonly vpcId: string }): Vpc => vpcsOf(state).find(({ id }) => id === vpcId)!;
 
-/** The one that somebody asks for. Throws `InvalidVpcID.NotFound` in EC2's words. */
+/** The VPC that a call names. Throws `InvalidVpcID.NotFound` in EC2's words. */
 export function vpcNamed(cloud: Cloud, id: string): Vpc {
   checkId('vpc', id);
   const found = vpcsOf(cloud.state).find((vpc) => vpc.id === id);

@@ -13,14 +13,14 @@ export interface PeerVpc {
   readonly subnets: readonly { readonly zone: string; readonly cidr: string }[];
 }
 
-/** From the range that is for documentation, and nobody's. */
+/** From the range that is reserved for documentation. */
 const ipv6Prefix = '2001:db8:0:c8';
 
 /**
  * The lab's VPC, with one subnet in each of three zones, and those that are peered with it. Each has its default network ACL and
  * security group.
  *
- * @param ipv6 whether all of the first has IPv6 as well; its first zone then has a second subnet, with IPv6 alone
+ * @param ipv6 whether the whole first VPC has IPv6 as well; its first zone then has a second, IPv6-only subnet
  */
 export function createNetwork(region: string, ipv6: boolean, peers: readonly PeerVpc[] = []): Network {
   const { vpc, group } = createVpc('lab', '10.200.0.0/16', ipv6 ? `${ipv6Prefix}00::/56` : undefined);

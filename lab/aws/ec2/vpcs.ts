@@ -39,7 +39,7 @@ const describeVpcs: Action = {
   },
 };
 
-/** A network's own part of IPv6, where it has one. */
+/** A network's IPv6 block, if it has one. */
 export function ipv6Blocks({ id, ipv6Cidr }: Vpc | Subnet): XmlObject[] {
   if (ipv6Cidr === undefined) return [];
   return [{ associationId: id.replace('-', '-cidr-assoc-'), ipv6CidrBlock: ipv6Cidr, ipv6CidrBlockState: { state: 'associated' } }];

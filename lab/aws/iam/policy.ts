@@ -4,7 +4,7 @@ export interface Question {
   readonly action: string;
   /** An ARN; `*` where AWS can't restrict the action. */
   readonly resource: string;
-  /** By condition keys such as `aws:ResourceTag/role`. What is missing is not known of the call. */
+  /** By condition keys such as `aws:ResourceTag/role`. A missing key is unknown for this call. */
   readonly context: Readonly<Record<string, string | readonly string[]>>;
 }
 
@@ -19,7 +19,7 @@ export interface PolicyDocument {
   }[];
 }
 
-/** As the policy simulator calls it: an explicit denial counts more than all that allows. */
+/** As the policy simulator calls it: an explicit denial overrides any allow. */
 export type Decision = 'allowed' | 'explicitDeny' | 'implicitDeny';
 
 /** What is allowed by a statement, and denied by none. */
@@ -52,7 +52,7 @@ const operators: Readonly<Record<string, (value: string, wanted: string) => bool
   Bool: (value, wanted) => value.toLowerCase() === wanted.toLowerCase(),
 };
 
-/** @throws Error for an operator that the lab doesn't know: to pass over it could allow too much */
+/** @throws Error for an operator that the lab doesn't know: skipping it could allow too much */
 function holds(operator: string, wanted: readonly string[], known: Texts | undefined): boolean {
   if (operator === 'Null') return wanted.includes(String(known === undefined || known.length === 0));
   const [, each = '', name = '', ifExists] = /^(?:(ForAllValues|ForAnyValue):)?(\w+?)(IfExists)?$/.exec(operator) ?? [];

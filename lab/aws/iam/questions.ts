@@ -5,7 +5,7 @@ import type { LaunchData } from '../state.ts';
 import type { Question } from './policy.ts';
 
 type Context = Question['context'];
-/** What a call is about: the type as in ARNs, and the id; `*` for what is made by it. */
+/** What a call is about: the type as in ARNs, and the id; `*` for what it creates. */
 type Thing = readonly [type: string, id: string];
 
 /** An action that isn't here can't be restricted, or the lab doesn't know to what: it has to be allowed for everything. */
@@ -83,7 +83,7 @@ function arn({ region, accountId }: Cloud, type: string, id: string): string {
   return `arn:aws:ec2:${region}:${accountId}:${type}/${id}`;
 }
 
-/** By its name alone; one that there isn't has no path. */
+/** By its name alone; an unknown one has no path. */
 export function roleArn({ accountId, roles }: Cloud, name: string): string {
   return `arn:aws:iam::${accountId}:role/${[...roles.values()].find((role) => role.split('/').at(-1) === name) ?? name}`;
 }
@@ -94,7 +94,7 @@ function templateData({ state }: Cloud, params: Params): LaunchData {
   return template ? templateVersion(template, choice.string('Version') ?? '$Default').data : {};
 }
 
-/** What a launch template makes its user do besides: to tag what is launched, and to use licences, which know no condition on the template. */
+/** The extra actions that a launch template implies: tagging what is launched, and using licences, which have no condition on the template. */
 export function launchedWith(cloud: Cloud, { tags = [], licences = [] }: LaunchData, context: Context): Question[] {
   return [
     ...tags.map(({ resourceType, tags: own }) => ({

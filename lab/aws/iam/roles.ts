@@ -8,7 +8,7 @@ import { roleArn } from './questions.ts';
 
 export const noSuchEntity = (message: string): AwsError => new AwsError('NoSuchEntity', message, 404);
 
-/** IAM gives policies in the way of addresses. */
+/** IAM returns policies URL-encoded. */
 const encoded = (document: string): string => encodeURIComponent(document);
 
 function found({ state }: Cloud, params: Params): [name: string, role: MachineRole] {
@@ -28,7 +28,7 @@ function documentIn(params: Params, name: string): string {
   throw new AwsError('MalformedPolicyDocument', 'Syntax errors in policy.');
 }
 
-/** A call that puts another role in place of the one that it names. */
+/** A call that replaces the role that it names. */
 function changing(parameters: readonly string[], change: (role: MachineRole, params: Params) => MachineRole): Action {
   return {
     parameters: ['RoleName', ...parameters],
@@ -40,7 +40,7 @@ function changing(parameters: readonly string[], change: (role: MachineRole, par
   };
 }
 
-/** A call that tells of a role. None has so many policies that there would be pages. */
+/** A call that reads a role. None has enough policies to need pagination. */
 function telling(parameters: readonly string[], tell: (role: MachineRole, name: string, params: Params) => XmlObject): Action {
   return { parameters: ['RoleName', ...parameters], accepted: ['MaxItems'], run: (cloud, params) => tell(...swapped(found(cloud, params)), params) };
 }

@@ -11,10 +11,10 @@ import type { Subnet } from '../state.ts';
 import { balancerAt, checkName, newArn, pairs, readTags, setAttributes } from './lookup.ts';
 import type { LoadBalancer } from './state.ts';
 
-/** Of an application load balancer, as far as something here goes by them. It always sends to all zones; a target group may differ. */
+/** The attributes of an application load balancer that the lab uses. It always sends to all zones; a target group may differ. */
 const usualAttributes = { 'load_balancing.cross_zone.enabled': 'true', 'deletion_protection.enabled': 'false', 'zonal_shift.config.enabled': 'false' };
 
-/** @throws as AWS does: it wants two zones at least, and one subnet in each */
+/** @throws as AWS does: it needs at least two zones, and one subnet in each */
 function subnetsIn({ state }: Cloud, params: Params): Subnet[] {
   const ids = [...params.strings('Subnets'), ...params.list('SubnetMappings').map((one) => one.required('SubnetId'))];
   const subnets = ids.map((id) => {

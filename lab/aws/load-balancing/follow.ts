@@ -7,7 +7,7 @@ import type { LoadBalancer, Target, TargetGroup } from './state.ts';
 
 const lookEveryMs = 100;
 
-/** Checks come so much more often where AWS takes seconds in the place of minutes. */
+/** Checks run this much more often when the lab takes seconds instead of minutes. */
 const hurry = { fast: 5, aws: 1 } as const;
 
 /** Where there is no machinery for load balancers: they can be made and described, and nobody listens. */
@@ -50,8 +50,8 @@ function shiftedFrom(cloud: Cloud, balancer: LoadBalancer): string | undefined {
 }
 
 /**
- * The addresses that the name of a load balancer leads to: of its nodes that are reached and have a target, in zones that no traffic is moved
- * away from; or of all where there is none.
+ * The addresses that the name of a load balancer resolves to: its reachable nodes that have a target, in zones that traffic isn't shifted
+ * away from; or all nodes if there are no such nodes.
  */
 export function addressesOf(cloud: Cloud, balancer: LoadBalancer): string[] {
   const { arn, nodes } = balancer;
@@ -78,7 +78,7 @@ function settingsFor(cloud: Cloud, balancer: LoadBalancer, { zone }: NodePlace):
       crossesZones: crossesZones(group),
       targets: [...group.targets.values()].map((target) => ({ address: target.address, port: target.port, zone: target.zone, drains: target.state === 'draining' })),
     }])),
-    // The node of that zone goes on for those who are still connected to it.
+    // The node in that zone keeps serving clients that are still connected to it.
     ...(awayFrom !== undefined && awayFrom !== zone && { awayFrom }),
     keepsDead: cloud.sabotage.isOn('balancer-keeps-dead-targets'),
   };
@@ -113,7 +113,7 @@ function refresh(cloud: Cloud, group: TargetGroup): void {
 
 const unused: Pick<Target, 'state' | 'reason' | 'description'> = { state: 'unused', reason: 'Target.NotInUse', description: 'Target group is not configured to receive traffic from the load balancer' };
 
-/** @returns undefined before a node has said anything */
+/** @returns undefined before a node has reported */
 function mostOf(found: readonly TargetHealth[]): Pick<Target, 'state' | 'reason' | 'description'> | undefined {
   const [unhealthy, healthy] = (['unhealthy', 'healthy'] as const).map((state) => found.filter((one) => one.state === state)) as [TargetHealth[], TargetHealth[]];
   const said = unhealthy.length > healthy.length ? unhealthy[0] : (healthy[0] ?? found[0]);

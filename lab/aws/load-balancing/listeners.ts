@@ -8,7 +8,7 @@ import type { Listener } from './state.ts';
 
 const ports = { min: 1, max: 65_535 };
 
-/** The one default action of a listener: to a target group, or an answer. */
+/** The one default action of a listener: to a target group, or a fixed response. */
 function readAction(cloud: Cloud, params: Params): Listener['action'] {
   params.requireList('DefaultActions');
   const [action, ...more] = params.list('DefaultActions');

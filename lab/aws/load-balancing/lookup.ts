@@ -29,7 +29,7 @@ export function groupAt({ state }: Cloud, arn: string): TargetGroup {
 /** The listeners that send to a target group. */
 export const sendersTo = ({ state }: Cloud, group: string): Listener[] => [...state.balancing.listeners.values()].filter(({ action }) => 'group' in action && action.group === group);
 
-/** @throws `ValidationError` for one that AWS doesn't take either */
+/** @throws `ValidationError` for one that AWS rejects too */
 export function checkName(name: string, what: string): string {
   if (/^[a-zA-Z0-9](?:[a-zA-Z0-9-]{0,30}[a-zA-Z0-9])?$/.test(name)) return name;
   throw validationError(`The ${what} name '${name}' can only contain characters that are alphanumeric characters and hyphens(-), at most 32, and cannot begin or end with a hyphen`);

@@ -3,7 +3,7 @@ import { refill } from '../refill.ts';
 
 type Tags = Map<string, string>;
 
-/** What is set of a thing by its keys, such as `deregistration_delay.timeout_seconds`. */
+/** A resource's attributes by key, such as `deregistration_delay.timeout_seconds`. */
 export type Attributes = Map<string, string>;
 
 export interface LoadBalancer {
@@ -24,7 +24,7 @@ export interface Listener {
   readonly arn: string;
   readonly balancerArn: string;
   port: number;
-  /** A target group by its ARN, or an answer of the load balancer's own. */
+  /** A target group by its ARN, or a fixed response. */
   action: { readonly group: string } | FixedAnswer;
   readonly tags: Tags;
 }
@@ -49,7 +49,7 @@ export interface Target {
   state: 'initial' | 'healthy' | 'unhealthy' | 'unused' | 'draining';
   reason: string | undefined;
   description: string | undefined;
-  /** Of one that was deregistered: when it is forgotten, in milliseconds since the epoch. */
+  /** For a deregistered target: when it is forgotten, in milliseconds since the epoch. */
   goneAtMs: number | undefined;
 }
 
@@ -89,7 +89,7 @@ export interface Balancing {
 
 export const noBalancing = (): Balancing => ({ balancers: new Map(), listeners: new Map(), groups: new Map(), shifts: new Map() });
 
-/** As it is now, whatever becomes of it. */
+/** A copy that later changes don't affect. */
 export function copyOfBalancing({ balancers, listeners, groups, shifts }: Balancing): Balancing {
   const each = <Thing>(things: ReadonlyMap<string, Thing>, copy: (thing: Thing) => Thing): Map<string, Thing> => new Map([...things].map(([key, thing]) => [key, copy(thing)]));
   return {
@@ -100,7 +100,7 @@ export function copyOfBalancing({ balancers, listeners, groups, shifts }: Balanc
   };
 }
 
-/** What people have set of it, without the targets: those come and go by themselves. */
+/** Its settings, without the targets: those come and go by themselves. */
 export function balancingSettings({ balancers, listeners, groups, shifts }: Balancing): unknown {
   return {
     balancers: [...balancers.values()].map(({ createdAt: _createdAt, ...rest }) => rest),
@@ -110,7 +110,7 @@ export function balancingSettings({ balancers, listeners, groups, shifts }: Bala
   };
 }
 
-/** Makes it what it was: what was made since is gone, and what was deleted is back. Targets stay as they are. */
+/** Restores it: what was made since is gone, and what was deleted is back. Targets stay as they are. */
 export function restoreBalancing(now: Balancing, whole: Balancing): void {
   const targets = new Map([...now.groups].map(([arn, group]) => [arn, group.targets]));
   const { balancers, listeners, groups, shifts } = copyOfBalancing(whole);

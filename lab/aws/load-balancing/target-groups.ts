@@ -12,7 +12,7 @@ const usualAttributes = { 'deregistration_delay.timeout_seconds': '300', 'load_b
 
 const checkParameters = ['HealthCheckPath', 'HealthCheckPort', 'HealthCheckIntervalSeconds', 'HealthCheckTimeoutSeconds', 'HealthyThresholdCount', 'UnhealthyThresholdCount', 'Matcher'];
 
-/** What a call says of the health check, over what it was. */
+/** The health check with a call's changes applied. */
 function readCheck(params: Params, before: HealthCheck): HealthCheck {
   const protocol = params.string('HealthCheckProtocol') ?? 'HTTP';
   if (protocol !== 'HTTP') throw new AwsError('InvalidConfigurationRequest', `The lab checks targets by HTTP, and not by ${protocol}`);

@@ -40,7 +40,7 @@ const registerTargets: Action = {
     }));
     for (const target of targets) {
       const before = group.targets.get(keyOf(target));
-      // One that is there stays as it is; one that drains is taken back.
+      // An existing target is unchanged; a draining one is registered again.
       if (before === undefined || before.state === 'draining') group.targets.set(keyOf(target), target);
     }
     return {};

@@ -3,7 +3,7 @@ import type { Params } from './params.ts';
 import type { XmlObject } from './xml.ts';
 
 /**
- * One call of an API. A parameter that isn't listed is refused: a lab that ignored one would answer something else than
+ * One call of an API. A parameter that isn't listed is refused: a lab that ignored one would answer differently from
  * AWS without anybody noticing. `accepted` are those that AWS acts on and that change nothing here.
  */
 export interface Action {

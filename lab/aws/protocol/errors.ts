@@ -1,7 +1,7 @@
 import { renderXml } from './xml.ts';
 
 export type Protocol = 'ec2' | 'query';
-/** Besides those whose calls are forms. */
+/** Includes the protocols whose calls aren't forms. */
 export type AnyProtocol = Protocol | 'json' | 'rest';
 
 /** An error as AWS would answer it: its code, its HTTP status and its text. */
@@ -9,7 +9,7 @@ export class AwsError extends Error {
   override readonly name = 'AwsError';
   readonly code: string;
   readonly status: number;
-  /** What services that speak JSON say besides, such as `reason`. */
+  /** Extra fields that JSON services send, such as `reason`. */
   readonly details: Readonly<Record<string, string>>;
 
   constructor(code: string, message: string, status = 400, details: Readonly<Record<string, string>> = {}) {

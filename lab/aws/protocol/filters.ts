@@ -9,7 +9,7 @@ export type FilterTable<Item> = Readonly<Record<string, (item: Item) => readonly
 const mostValues = 200;
 
 /**
- * EC2's filters: all must hold, and of each filter's values one; `*` and `?` are wildcards, a backslash takes them
+ * EC2's filters: all must match, each with one of its values; `*` and `?` are wildcards, a backslash takes them
  * literally. An unknown name is an `InvalidParameterValue`, as EC2 answers.
  */
 export function ec2Filter<Item>(

@@ -6,8 +6,8 @@ export interface Page<Item> {
 }
 
 /**
- * One page of a list. The token names the last item that was given, not a position: what is made or vanishes between
- * two pages moves nothing. `keyOf` must grow along the list. A token that isn't one is `InvalidNextToken`.
+ * One page of a list. The token names the last item that was returned, not a position: what is created or deleted between
+ * two pages shifts nothing. `keyOf` must grow along the list. An invalid token is `InvalidNextToken`.
  */
 export function pageOf<Item>(
   items: readonly Item[],

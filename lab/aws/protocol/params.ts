@@ -6,7 +6,7 @@ interface Node {
   readonly children: Map<string, Node>;
 }
 
-/** The parameters by name, each a text, a structure, or a list whose entries are named by their numbers. */
+/** The parameters by name, each a string, a structure, or a list whose entries are named by their numbers. */
 export interface ParamTree {
   readonly [name: string]: string | ParamTree;
 }

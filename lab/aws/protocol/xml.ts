@@ -11,7 +11,7 @@ const escapes: Readonly<Record<string, string>> = {
   '\r': '&#xD;',
 };
 
-/** Escapes text for element content; characters that XML 1.0 has no way to say become U+FFFD. */
+/** Escapes text for element content; characters that XML 1.0 can't represent become U+FFFD. */
 export function escapeXml(text: string): string {
   return text
     .replace(/(?![\t\n\r])[\p{Cc}\p{Cs}\ufffe\uffff]/gu, '\ufffd')
@@ -19,7 +19,7 @@ export function escapeXml(text: string): string {
 }
 
 /**
- * Renders one element. The two protocols differ in how a list says its entries: `item` in EC2, `member` in the query
+ * Renders one element. The two protocols differ in how a list names its entries: `item` in EC2, `member` in the query
  * protocol of Auto Scaling and STS.
  */
 export function renderXml(name: string, value: Xml, entryName: 'item' | 'member', xmlns?: string): string {

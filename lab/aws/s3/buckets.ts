@@ -3,7 +3,7 @@ import type { Cloud } from '../cloud.ts';
 import { AwsError } from '../protocol/errors.ts';
 import { renderXml } from '../protocol/xml.ts';
 
-/** What S3 is asked: by method, path and the word behind the question mark. */
+/** An S3 request: identified by its method, path and query string. */
 export interface BucketCall {
   readonly method: string;
   /** As in the request: `/backups?policy`. */
@@ -18,17 +18,17 @@ export interface BucketAnswer {
 
 const xmlns = 'http://s3.amazonaws.com/doc/2006-03-01/';
 const blocks = ['BlockPublicAcls', 'IgnorePublicAcls', 'BlockPublicPolicy', 'RestrictPublicBuckets'] as const;
-/** As S3 makes buckets. */
+/** S3's defaults for a new bucket. */
 const closed: Bucket = { policy: undefined, publicAccessBlock: Object.fromEntries(blocks.map((name) => [name, true])) };
 
 const missing = (code: string, message: string): AwsError => new AwsError(code, message, 404);
 const done: BucketAnswer = { status: 204, body: '' };
 
 type Change = Partial<Bucket>;
-/** Gives an answer, or what becomes of the bucket. */
+/** Returns a response, or the bucket's new state. */
 type Operation = (bucket: Bucket, body: string) => BucketAnswer | Change;
 
-/** As IAM calls the rights for them, and CloudTrail the calls; what S3's own API calls otherwise is the same thing. */
+/** Named as in IAM and CloudTrail; S3's own API has other names for some of them. */
 const operations: Readonly<Record<string, Operation>> = {
   GetBucketPolicy({ policy }) {
     if (policy === undefined) throw missing('NoSuchBucketPolicy', 'The bucket policy does not exist');
@@ -47,7 +47,7 @@ const operations: Readonly<Record<string, Operation>> = {
 const subresources: Readonly<Record<string, string>> = { policy: 'Policy', publicAccessBlock: 'PublicAccessBlock' };
 const verbs: Readonly<Record<string, string>> = { GET: 'Get', PUT: 'Put', DELETE: 'Delete' };
 
-/** Of S3 the lab has buckets, and who may use them; no objects. */
+/** The lab's S3 has buckets and their access settings, but no objects. */
 export const bucketActions = { CreateBucket: true, DeleteBucket: true, ...operations } as const;
 
 /** What a call is, and about which bucket. */

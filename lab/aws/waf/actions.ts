@@ -39,7 +39,7 @@ function find<T extends Known>(things: ReadonlyMap<string, T>, { ARN, Id, Name }
   return found;
 }
 
-/** The same, for a change: whoever makes it has to have seen the last one. */
+/** The same, for a change: the caller must have seen the previous one. */
 function findToChange<T extends Known>(things: ReadonlyMap<string, T>, asked: Asked): T {
   const found = find(things, asked);
   if (found.lockToken === asked.LockToken) return found;
@@ -48,7 +48,7 @@ function findToChange<T extends Known>(things: ReadonlyMap<string, T>, asked: As
 
 const summary = ({ name, id, arn, description = '', lockToken }: Known): object => ({ Name: name, Id: id, Description: description, LockToken: lockToken, ARN: arn });
 
-/** All that a web ACL is from now on: what a change doesn't say again is gone. */
+/** The web ACL's new settings: whatever an update doesn't repeat is removed. */
 function settingsOf({ Name: _name, Id: _id, ARN: _arn, Scope: _scope, LockToken: _token, Description, DefaultAction, Rules, ...others }: Asked): Pick<WebAcl, 'defaultAction' | 'rules' | 'description' | 'others'> {
   const [action = '', ...more] = Object.keys(DefaultAction ?? {});
   if (more.length > 0 || !['Allow', 'Block'].includes(action)) throw invalid('field: DEFAULT_ACTION');
@@ -64,7 +64,7 @@ function rangesIn({ Addresses = [], IPAddressVersion = 'IPV4' }: Asked): readonl
   return Addresses;
 }
 
-/** What a web ACL tells of itself, and nobody can set. */
+/** A web ACL's read-only fields. */
 const toldOnly = ['Capacity', 'LabelNamespace', 'ManagedByFirewallManager', 'PostProcessFirewallManagerRuleGroups', 'PreProcessFirewallManagerRuleGroups', 'RetrofittedByFirewallManager'];
 
 const aclView = ({ name, id, arn, description = '', defaultAction, rules, others }: WebAcl): object => ({

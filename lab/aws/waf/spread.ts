@@ -2,7 +2,7 @@ import type { FirewallSettings } from '../../balancer/firewall.ts';
 import type { Cloud } from '../cloud.ts';
 import type { LoadBalancer } from '../load-balancing/state.ts';
 
-/** How much later a changed web ACL holds at each further node. AWS speaks of seconds in which it holds in some places and not in others. */
+/** How much later a changed web ACL takes effect on each further node. AWS documents some seconds of inconsistent enforcement. */
 const spreadMs = { fast: 500, aws: 3_000 } as const;
 /** The same with the sabotage, at all of them. */
 const lateMs = 15_000;
@@ -13,7 +13,7 @@ interface Past {
   readonly settings: FirewallSettings | undefined;
 }
 
-/** What the nodes of each load balancer go by: web ACLs as they were a moment ago. */
+/** The rules that each load balancer's nodes apply: web ACLs as they were a moment ago. */
 export class SpreadingRules {
   readonly #past = new Map<string, Past[]>();
 
@@ -24,7 +24,7 @@ export class SpreadingRules {
     const settings = settingsOf(cloud, balancer);
     const text = JSON.stringify(settings) ?? '';
     const nowMs = performance.now();
-    // What it begins with holds from the beginning.
+    // Its initial rules apply from the start.
     if (past.at(-1)?.text !== text) past.push({ atMs: past.length === 0 ? -Infinity : nowMs, text, settings });
     const oldest = past.findLastIndex(({ atMs }) => nowMs - atMs >= lateMs);
     past.splice(0, oldest);

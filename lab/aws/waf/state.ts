@@ -13,7 +13,7 @@ interface Locked {
 export interface WebAcl extends Locked {
   readonly defaultAction: Readonly<Record<string, object>>;
   readonly rules: readonly FirewallRule[];
-  /** Whatever else was set, as it was said: the lab does nothing by it. */
+  /** Any other settings, as they were sent: the lab ignores them. */
   readonly others: Readonly<Record<string, unknown>>;
 }
 
@@ -33,7 +33,7 @@ export const noWaf = (): Waf => ({ acls: new Map(), ipSets: new Map(), associati
 
 export const copyOfWaf = ({ acls, ipSets, associations }: Waf): Waf => ({ acls: new Map(acls), ipSets: new Map(ipSets), associations: new Map(associations) });
 
-/** What people have set of it. */
+/** Its settings. */
 export function wafSettings({ acls, ipSets, associations }: Waf): unknown {
   const settings = ({ lockToken: _lockToken, ...rest }: Locked): unknown => rest;
   return { acls: [...acls.values()].map(settings), ipSets: [...ipSets.values()].map(settings), associations };

@@ -3,7 +3,7 @@ import { AwsError } from '../protocol/errors.ts';
 
 export const invalid = (what: string): AwsError => new AwsError('WAFInvalidParameterException', `Error reason: ${what}`);
 
-/** @throws `WAFInvalidParameterException` for what AWS doesn't take, or the lab doesn't do: ignored it would let through what is to be blocked */
+/** @throws `WAFInvalidParameterException` for what AWS rejects, or the lab doesn't implement: ignoring it would let through what should be blocked */
 export function checkRules(rules: unknown): readonly FirewallRule[] {
   const list = (rules ?? []) as readonly Partial<FirewallRule>[];
   const priorities = new Set(list.map(({ Priority }) => Priority));

@@ -3,7 +3,7 @@ import type { Cloud } from '../cloud.ts';
 import type { LoadBalancer, ZonalShift } from '../load-balancing/state.ts';
 import { AwsError } from '../protocol/errors.ts';
 
-/** What stands in the path, behind the question mark and in the body, by its name. */
+/** The parameters from the path, the query string and the body, by name. */
 export type Asked = Readonly<Record<string, string | undefined>>;
 
 const notFound = (): AwsError => new AwsError('ResourceNotFoundException', 'The specified resource was not found', 404);

@@ -3,7 +3,7 @@ import type { Asked, zonalShiftActions } from './actions.ts';
 
 type Name = keyof typeof zonalShiftActions;
 
-/** By method and path, what is in the path under which name, and what a call answers with where that isn't 200. */
+/** By method and path: the names of the path's parameters, and the success status if it isn't 200. */
 const routes: readonly { readonly method: string; readonly path: RegExp; readonly name: Name; readonly status?: number }[] = [
   { method: 'POST', path: /^\/zonalshifts$/, name: 'StartZonalShift', status: 201 },
   { method: 'GET', path: /^\/zonalshifts$/, name: 'ListZonalShifts' },
@@ -22,7 +22,7 @@ export interface Routed {
 /**
  * Which call a request is: here it has no name of its own.
  *
- * @param text the body, or of a `GET` what stands behind the question mark
+ * @param text the body, or the query string of a `GET`
  * @throws AwsError where there is none
  */
 export function routeOf(method: string, url: string, text: string): Routed {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 const routine = [...['', 'apps', 'batch', 'policy'].map((group) => ({ group, resources: ['*/status'] })), { group: 'coordination.k8s.io' }];
 
-/** As clusters have it: what changes something or enters a container, but not what the cluster's own parts do every second. */
+/** As in real clusters: changes and container access, but not what the cluster's own components do every second. */
 export const auditPolicy = {
   apiVersion: 'audit.k8s.io/v1',
   kind: 'Policy',
@@ -19,14 +19,14 @@ export const auditPolicy = {
 
 export interface AuditLogOptions {
   readonly folder: string;
-  /** Of the file, without its ending: each API server has one of its own. */
+  /** The file's name without its extension: each API server has its own. */
   readonly name: string;
   readonly maxBytes?: number;
   readonly log: (line: string) => void;
 }
 
 /**
- * Ships the lines of an audit log to `<folder>/<name>.log`. A file that is full is put aside as `<name>-<time>.log`, as
+ * Ships the lines of an audit log to `<folder>/<name>.log`. A full file is rotated to `<name>-<time>.log`, as
  * kube-apiserver does it, and the one before it is deleted.
  */
 export function openAuditLog({ folder, name, maxBytes = 5_000_000, log }: AuditLogOptions): (line: string) => void {
@@ -39,7 +39,7 @@ export function openAuditLog({ folder, name, maxBytes = 5_000_000, log }: AuditL
         renameSync(path, join(folder, `${name}-${new Date().toISOString().replaceAll(':', '-')}.log`));
         sizeBytes = 0;
       }
-      // At once: lines are few, and one that is on its way would be lost with the machine.
+      // Synchronous: lines are few, and a buffered one would be lost with the machine.
       appendFileSync(path, `${line}\n`, { mode: 0o600 });
       sizeBytes += line.length + 1;
     } catch (error) {

@@ -6,7 +6,7 @@ import { auditPolicy } from './audit-log.ts';
 
 const folder = '/run/kubernetes';
 
-/** Where a master has the files that its programs are told of; its own /run, so they are gone with the machine. */
+/** Where a master has the files that its programs' flags refer to; its own /run, so they are gone with the machine. */
 export const filePaths = {
   ca: join(folder, 'ca.pem'),
   serverCertificate: join(folder, 'kube-apiserver.pem'),
@@ -39,7 +39,7 @@ export function controlPlaneFiles(secrets: ClusterSecrets, server: string): Reco
   };
 }
 
-/** As `--token-auth-file` takes it: a line a user, with token, name, uid, and all groups in one field. */
+/** As `--token-auth-file` takes it: one line per user, with token, name, uid, and all groups in one field. */
 function tokenFile(tokens: ClusterSecrets['tokens']): string {
   const lines = (Object.keys(users) as ClusterUser[]).map((user) => {
     const { name, groups } = users[user];

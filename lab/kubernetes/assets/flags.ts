@@ -3,8 +3,8 @@ import { filePaths } from './files.ts';
 import { newestForExec } from './programs.ts';
 
 /**
- * The flags of the three programs. They all exist, and mean the same, from Kubernetes 1.26 on, by its reference; what is left to
- * its default is left out.
+ * The flags of the three programs. They all exist, and mean the same, from Kubernetes 1.26 on, according to its reference; flags that keep
+ * their default are omitted.
  */
 
 export interface ApiServerFacts {
@@ -46,9 +46,9 @@ export function apiServerFlags({ minor, etcd, address, port, serviceCidr, defaul
 }
 
 /**
- * Whether an API server makes SPDY of the WebSocket of an exec, as kubelets of old want it, when it isn't told otherwise. The
- * lab's kubelets take the WebSocket as it is, and know no SPDY. The gate is not known before 1.29, and locked from 1.38 on, where an API
- * server that is told otherwise doesn't start. Kubelets would have to declare ExtendWebSocketsToKubelet there.
+ * Whether an API server translates an exec's WebSocket to SPDY by default, as old kubelets need. The lab's kubelets take the
+ * WebSocket as it is, and don't speak SPDY. The feature gate doesn't exist before 1.29, and is locked from 1.38 on, where an API
+ * server that overrides it doesn't start. Kubelets would have to declare ExtendWebSocketsToKubelet there.
  */
 const translates = (minor: number): boolean => minor >= 30 && minor <= newestForExec;
 
@@ -59,7 +59,7 @@ export function controllerManagerFlags({ monitorGraceMs, monitorPeriodMs, evicti
     'root-ca-file': filePaths.ca,
     'node-monitor-grace-period': duration(monitorGraceMs),
     'node-monitor-period': duration(monitorPeriodMs),
-    // Nodes a second.
+    // Nodes per second.
     'node-eviction-rate': 1000 / evictionSpacingMs,
     // With 20 a second, it takes the controllers seconds to read the cluster when they start.
     'kube-api-qps': 200,
@@ -74,7 +74,7 @@ export function schedulerFlags({ election }: ClusterTiming): string[] {
 function clientFlags(kubeconfig: string, { leaseMs, renewDeadlineMs, retryMs }: ClusterTiming['election']): Record<string, string | number> {
   return {
     kubeconfig,
-    // Nobody asks them anything, and each would make an RSA key to serve with.
+    // Nothing calls them, and each would generate an RSA key to serve with.
     'secure-port': 0,
     'leader-elect-lease-duration': duration(leaseMs),
     'leader-elect-renew-deadline': duration(renewDeadlineMs),

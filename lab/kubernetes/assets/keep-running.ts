@@ -11,15 +11,15 @@ export interface Service {
   readonly program: string;
   readonly args: readonly string[];
   readonly log: (line: string) => void;
-  /** Takes its standard output, in the place of the log. */
+  /** Takes its standard output, instead of the log. */
   readonly output?: (line: string) => void;
   /** While this is true, it is stopped, as by `systemctl stop`. */
   readonly isStopped?: () => boolean;
 }
 
 /**
- * Keeps a program running, as a service manager does: again a second after it ended, for ever. All that it says goes to the
- * log under its name, and so does its end.
+ * Keeps a program running, as a service manager does: it is restarted a second after it exits, for ever. Its output goes to the
+ * log under its name, and so does its exit.
  */
 export async function keepRunning(service: Service): Promise<never> {
   const { name, log, isStopped } = service;
@@ -33,7 +33,7 @@ export async function keepRunning(service: Service): Promise<never> {
 }
 
 /**
- * Without its keeper nobody would start it again, or end it before another keeper starts a second one: it ends with it.
+ * It dies with its supervisor: otherwise nobody would restart it, or stop it before another supervisor starts a second one.
  *
  * @returns how it ended; undefined when it was stopped
  */
@@ -53,22 +53,22 @@ const endOfProgram = (name: string, how: string, afterMs: number): string =>
   `service: ${name} ended with ${how} after ${(afterMs / 1000).toFixed(1)} s; again in ${againAfterMs / 1000} s`;
 
 /**
- * A program that ends this often on one machine, each time so soon after its start, before the cluster has come up, will not
- * get well. One that has run for longer may have lost an election on a busy computer.
+ * A program that exits this often on one machine, each time so soon after its start, before the cluster has come up, will not
+ * recover. One that has run for longer may have lost an election on a busy computer.
  */
 const endsTooOften = 3;
 const soonSeconds = 15;
 
-/** A program that can't be kept running, and what it said. */
+/** A program that can't be kept running, and its output. */
 export interface Failure {
   readonly program: string;
   /** How it ended last: an exit code, a signal, or why it could not be started. */
   readonly how: string;
-  /** All lines of it that the console still has. */
+  /** All of its lines that the console still has. */
   readonly lines: readonly string[];
 }
 
-/** Looks in a machine's console for a program that ended too often, too soon. One that shares its console with others has its name before each line. */
+/** Looks in a machine's console for a program that exited too often, too soon. One that shares its console with others has its name before each line. */
 export function failureIn(console: string): Failure | undefined {
   const ends = [...console.matchAll(/^service: (\S+) ended with (.*) after (\d+\.\d) s; again/gm)].filter(([, , , afterSeconds]) => Number(afterSeconds) < soonSeconds);
   const [program, of] = [...Map.groupBy(ends, ([, name = '']) => name)].find(([, all]) => all.length >= endsTooOften) ?? [];

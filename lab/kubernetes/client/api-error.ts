@@ -7,7 +7,7 @@ export interface Status {
   readonly details?: { readonly causes?: { readonly reason?: string; readonly message?: string }[]; readonly retryAfterSeconds?: number };
 }
 
-/** The API server answered, and the answer was no. */
+/** The API server answered with an error. */
 export class ApiError extends Error {
   override readonly name = 'ApiError';
   /** The HTTP status. */
@@ -33,7 +33,7 @@ export function isNotFound(error: unknown): boolean {
   return error instanceof ApiError && error.code === 404;
 }
 
-/** An object of this name is there already. */
+/** An object of this name already exists. */
 export function isAlreadyExists(error: unknown): boolean {
   return error instanceof ApiError && error.reason === 'AlreadyExists';
 }
@@ -43,7 +43,7 @@ export function isConflict(error: unknown): boolean {
   return error instanceof ApiError && error.code === 409 && error.reason !== 'AlreadyExists';
 }
 
-/** The position is too old to go on from: list again. */
+/** The resource version is too old to resume from: list again. */
 export function isGone(error: unknown): boolean {
   return error instanceof ApiError && error.code === 410;
 }

@@ -13,7 +13,7 @@ export interface Selection {
 }
 
 export interface ListOptions extends Selection {
-  /** Asks for pages of this size and puts them together. */
+  /** Requests pages of this size and joins them. */
   readonly limit?: number;
   /** `0`: whatever the server has in memory. Left out: the newest. */
   readonly resourceVersion?: string | undefined;
@@ -40,8 +40,8 @@ export interface DeleteOptions {
 export type PatchType = 'merge' | 'json' | 'strategic';
 
 /**
- * The Kubernetes API as the lab's own parts use it. Every method throws ApiError when the server says no and
- * ConnectionError when it says nothing; after the latter a write may or may not have happened.
+ * The Kubernetes API as the lab's own parts use it. Every method throws ApiError when the server returns an error and
+ * ConnectionError when it doesn't answer; after the latter a write may or may not have happened.
  */
 export interface Client {
   get<T extends KubeObject>(resource: Resource<T>, at: ObjectReference): Promise<T>;
@@ -54,7 +54,7 @@ export interface Client {
   patch<T extends KubeObject>(resource: Resource<T>, at: ObjectReference, type: PatchType, patch: unknown, subresource?: string): Promise<T>;
   /** Creates a subresource: the `token` of a service account, for example. */
   createSubresource(resource: Resource, at: ObjectReference, subresource: string, body: unknown): Promise<unknown>;
-  /** Gives the object when it stays for a while, otherwise a Status. */
+  /** Returns the object if it lingers, otherwise a Status. */
   delete(resource: Resource, at: ObjectReference, options?: DeleteOptions): Promise<unknown>;
   /** Events from after `resourceVersion` on, bookmarks too. Ends when the server ends it. @throws ApiError 410 when that is too old */
   watch<T extends KubeObject>(resource: Resource<T>, options: WatchOptions): AsyncGenerator<WatchEvent<T>, void, undefined>;

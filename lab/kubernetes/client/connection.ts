@@ -10,9 +10,9 @@ export interface ConnectionOptions {
   readonly ca: string;
   /** The name in its certificate, where that isn't the one in `server`. */
   readonly servername?: string;
-  /** What the server's log says who asked. */
+  /** Identifies the caller in the server's log. */
   readonly userAgent?: string;
-  /** How long an answer may take; 10 s unless told. Streams have no such limit. */
+  /** How long an answer may take; 10 s by default. Streams have no such limit. */
   readonly timeoutMs?: number;
 }
 
@@ -25,16 +25,16 @@ export interface Call {
   readonly timeoutMs?: number;
 }
 
-/** HTTPS to one API server: a bearer token, connections that are kept, JSON both ways. */
+/** HTTPS to one API server: a bearer token, keep-alive connections, JSON both ways. */
 export interface Connection {
   /**
    * One request and its answer.
    *
-   * @throws ApiError when the server says no, ConnectionError when there is no answer
+   * @throws ApiError when the server returns an error, ConnectionError when there is no answer
    */
   call(call: Call): Promise<unknown>;
   /**
-   * A request whose answer never ends. Gives the answer once its head has come.
+   * A request whose answer never ends. Resolves once the headers have arrived.
    *
    * @throws as `call`
    */
@@ -44,7 +44,7 @@ export interface Connection {
 
 const usualTimeoutMs = 10_000;
 
-/** A peer that died without a word is found out by TCP itself: asked after this silence, given up 10 s later. */
+/** TCP keep-alive detects a peer that died silently: it is probed after this long, and given up 10 s later. */
 const tcpKeepAliveMs = 5_000;
 
 export function openConnection(options: ConnectionOptions): Connection {
@@ -98,7 +98,7 @@ export function openConnection(options: ConnectionOptions): Connection {
       try {
         return await once(call);
       } catch (error) {
-        // The server closed the kept connection just as it was taken again. What must not be done twice is left to the caller.
+        // The server closed the kept-alive connection just as it was reused. Retrying non-idempotent requests is left to the caller.
         if (error instanceof StaleConnection && call.method !== 'POST') return once(call);
         throw error;
       }

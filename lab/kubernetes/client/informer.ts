@@ -4,7 +4,7 @@ import type { Client, Selection } from './client.ts';
 import { keyOf, type Resource } from './resources.ts';
 import type { WatchEvent } from './watch.ts';
 
-/** What is told of each change, in the order of the server's revisions, after the store has it. */
+/** Called for each change, in the order of the server's revisions, after the store is updated. */
 export interface Handlers<T extends KubeObject> {
   added?(object: T): void;
   changed?(object: T, before: T): void;
@@ -12,21 +12,21 @@ export interface Handlers<T extends KubeObject> {
   deleted?(object: T): void;
 }
 
-/** Follows a resource: a copy of its objects in memory that is never far behind, and handlers that hear of each change. */
+/** Follows a resource: a copy of its objects in memory that is never far behind, and handlers that are called for each change. */
 export interface Informer<T extends KubeObject> {
   /** By `namespace/name`, or the name alone. */
   readonly store: ReadonlyMap<string, T>;
   /** Fulfilled when the first list is in the store. */
   readonly synced: Promise<void>;
-  /** Handlers hear of what is in the store already as added. */
+  /** Objects already in the store are reported to the handlers as added. */
   on(handlers: Handlers<T>): void;
   close(): void;
 }
 
 export interface InformerOptions extends Selection {
-  /** Pauses before trying again, doubled each time; 200 ms to 1 s unless told. */
+  /** Pauses before trying again, doubled each time; 200 ms to 1 s by default. */
   readonly backOff?: { readonly minMs: number; readonly maxMs: number };
-  /** How long one watch lasts; 5 to 10 minutes unless told. */
+  /** How long one watch lasts; 5 to 10 minutes by default. */
   readonly watchSeconds?: () => number;
   readonly log?: (line: string) => void;
 }
@@ -107,7 +107,7 @@ export function startInformer<T extends KubeObject>(client: Client, resource: Re
         log(`${resource.plural}: ${error instanceof Error ? error.message : String(error)}`);
         pauseMs = Math.min(Math.max(position === before ? pauseMs * 2 : 0, backOff.minMs), backOff.maxMs);
       }
-      // Spread out, so that all informers of a lost server don't come back in one moment.
+      // Jitter, so that the informers of a lost server don't all reconnect at once.
       if (pauseMs > 0) await pause(pauseMs * (0.75 + Math.random() * 0.5), closing.signal);
     }
   };

@@ -9,7 +9,7 @@ export interface WatchEvent<T extends KubeObject> {
 }
 
 /**
- * Reads a watch: one JSON object a line.
+ * Reads a watch: one JSON object per line.
  *
  * @throws ApiError for an ERROR event (410: the position is too old), ConnectionError when the stream breaks
  */
@@ -31,7 +31,7 @@ export async function* readWatch<T extends KubeObject>(response: IncomingMessage
   }
 }
 
-/** The whole lines of a stream. What comes after the last line's end is half an object of a broken stream: dropped. */
+/** The complete lines of a stream. Anything after the last newline is half an object from a broken stream, and is dropped. */
 async function* linesOf(response: IncomingMessage): AsyncGenerator<string, void, undefined> {
   let pending: Buffer[] = [];
   for await (const chunk of response as AsyncIterable<Buffer>) {

@@ -1,5 +1,5 @@
 export interface WorkQueueOptions {
-  /** Works on one key; what it throws is logged, and the key comes again. */
+  /** Works on one key; what it throws is logged, and the key is requeued. */
   readonly work: (key: string) => Promise<void>;
   readonly retryMs: number;
   readonly log: (line: string) => void;

@@ -5,7 +5,7 @@ import type { Image } from './image.ts';
 const runtime = '/opt/firedrill/runtime';
 const install = '/opt/firedrill/install';
 
-/** This very firedrill, for what of it runs in the cluster. */
+/** This firedrill itself, for the parts that run in the cluster. */
 export const firedrill: Image = {
   name: 'firedrill/firedrill',
   entrypoint: [join(runtime, relative(paths.runtime, paths.node)), `${install}/${relative(paths.install, paths.app)}/cli/main.js`],

@@ -1,6 +1,6 @@
-/** What a node has in place of a container image: a program of the host's, run in a root of its own. */
+/** What a node has instead of a container image: a program of the host's, run in a root of its own. */
 export interface Image {
-  /** Reads as an image's reference does, without a tag. */
+  /** Looks like an image reference, without a tag. */
   readonly name: string;
   /** What runs when the pod doesn't say. */
   readonly entrypoint: readonly string[];
@@ -8,8 +8,8 @@ export interface Image {
   readonly env: Readonly<Record<string, string>>;
   /** Files that the image brings, by their paths. */
   readonly files: Readonly<Record<string, string>>;
-  /** What of the machine it shows as its own: files and folders, not to be changed. */
+  /** Files and folders of the machine that appear in it, read-only. */
   readonly mounts?: readonly { readonly source: string; readonly target: string }[];
-  /** What a node says it takes. */
+  /** Its size, as a node reports it. */
   readonly sizeBytes: number;
 }

@@ -1,5 +1,5 @@
 /**
- * The images that a node of the lab knows. There is no registry to pull from: a name that isn't here can't be had, as a name
+ * The images that a node of the lab knows. There is no registry to pull from: a name that isn't here can't be pulled, like a name
  * that isn't in a registry.
  */
 import { createHash } from 'node:crypto';
@@ -17,7 +17,7 @@ export type { Image };
 
 const images: readonly Image[] = [etcd, firedrill, linkerd, nats, pause, shell, specimen, web];
 
-/** Other names by which people call them. */
+/** Their aliases. */
 const aliases: Readonly<Record<string, Image>> = { pause, busybox: shell, 'registry.k8s.io/etcd': etcd, 'gcr.io/etcd-development/etcd': etcd };
 
 /** @param reference with or without a tag or digest; every tag of a name is the same image */
@@ -34,7 +34,7 @@ export function imagesOnNode(): { names: string[]; sizeBytes: number }[] {
 /** The digest that a container's status shows. */
 export const imageId = (image: Image): string => `sha256:${createHash('sha256').update(JSON.stringify(image)).digest('hex')}`;
 
-/** Why it can't be had, in the words of containerd for a name that no registry knows. */
+/** Why it can't be pulled, in containerd's words for a name that no registry knows. */
 export function pullError(reference: string): string {
   const name = nameOf(reference);
   const full = `${fullName(name)}${reference.slice(name.length) || ':latest'}`;
@@ -47,7 +47,7 @@ export function pullError(reference: string): string {
 /** Without tag and digest. A colon before a slash belongs to a registry's port. */
 const nameOf = (reference: string): string => reference.replace(/@.*$/, '').replace(/:[^:/]*$/, '');
 
-/** As Docker's names are completed. */
+/** Completes a name as Docker does. */
 function fullName(name: string): string {
   const [first = '', ...rest] = name.split('/');
   if (rest.length === 0) return `docker.io/library/${name}`;

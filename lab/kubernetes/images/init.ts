@@ -1,7 +1,7 @@
 import type { Image } from './image.ts';
 
 /**
- * Stands before the program, as tini does in a real image: the kernel shields the first process of a container from STOP and
+ * Runs as the program's parent, as tini does in a real image: the kernel shields the first process of a container from STOP and
  * KILL that come from within.
  */
 const script = String.raw`"$@" &
@@ -19,5 +19,5 @@ const path = '/srv/init';
 /** What an image needs for it: its own program comes after the entrypoint. */
 export const underInit = { entrypoint: ['sh', path], files: { [path]: script } } as const;
 
-/** What an image under it runs, for where there is no container. */
+/** The program that such an image runs, for use outside a container. */
 export const programOf = ({ entrypoint }: Image): readonly string[] => entrypoint.slice(underInit.entrypoint.length);

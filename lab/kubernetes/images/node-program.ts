@@ -5,10 +5,10 @@ import { underInit } from './init.ts';
 const extension = import.meta.url.endsWith('.ts') ? '.ts' : '.js';
 
 /**
- * An image whose program is one of the lab's own, run by the lab's Node. It sees all at the places where the machines have it:
- * what Node has compiled once is found again by its path.
+ * An image whose program is one of the lab's own, run by the lab's Node. It sees everything at the same paths as the machines:
+ * Node's compile cache is keyed by path.
  *
- * @param program its path below lab/, without an ending
+ * @param program its path below lab/, without an extension
  */
 export const nodeProgram = (name: string, program: string): Image => ({
   name,

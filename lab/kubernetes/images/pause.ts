@@ -2,7 +2,7 @@ import type { Image } from './image.ts';
 
 /**
  * Does nothing until it is told to end. A shell that reads from a pipe which nobody writes to: 150 KB, and unlike `sleep` it
- * hears SIGTERM although it is process 1.
+ * handles SIGTERM although it is process 1.
  */
 export const pause: Image = {
   name: 'registry.k8s.io/pause',

@@ -3,7 +3,7 @@ import { underInit } from './init.ts';
 
 /**
  * A tiny web server, in the Perl that every Debian has: 2 MB for each one that runs, where a Node would take 40. It serves
- * any number of connections that stay, in one process. `/` tells which pod answers; `/healthz` is 503 while /tmp/unready is
+ * any number of keep-alive connections, in one process. `/` tells which pod answers; `/healthz` is 503 while /tmp/unready is
  * there.
  */
 const program = String.raw`use strict;
@@ -12,7 +12,7 @@ my ($pod, $node, $zone) = map { $ENV{$_} // '-' } qw(POD_NAME NODE_NAME ZONE);
 my $port = $ENV{PORT} // 8080;
 $| = 1;
 $SIG{PIPE} = 'IGNORE';
-$SIG{TERM} = $SIG{INT} = sub { print "web: told to end\n"; exit 0 };
+$SIG{TERM} = $SIG{INT} = sub { print "web: shutting down\n"; exit 0 };
 socket(my $server, PF_INET, SOCK_STREAM, 0) or die "socket: $!";
 setsockopt($server, SOL_SOCKET, SO_REUSEADDR, 1);
 bind($server, sockaddr_in($port, INADDR_ANY)) or die "web: port $port: $!\n";

@@ -1,11 +1,11 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import { allTexts, query, type QueryApi } from '../../query.ts';
 
-/** The node's stock of addresses for pods: secondary addresses of its network interface, as AWS's network plugin keeps one. */
+/** The node's pool of addresses for pods: secondary addresses of its network interface, as AWS's network plugin keeps one. */
 export interface AddressPool {
   /** @throws when EC2 gives none */
   take(): Promise<string>;
-  /** It is kept for a while before another pod gets it: connections to the old one may not have heard of its end. */
+  /** Cools down before another pod gets it: clients of the old pod may not know yet that it is gone. */
   give(address: string): void;
   readonly size: number;
 }
@@ -19,7 +19,7 @@ export interface AddressPoolOptions {
   readonly log: (line: string) => void;
 }
 
-/** So many are in stock, so that a pod need not wait for EC2, nor fail with it. */
+/** Keep this many in the pool, so that a pod need not wait for EC2, nor fail with it. */
 const warmTarget = 3;
 /** Those that are free beyond this go back to the subnet. */
 const mostWarm = 8;
@@ -36,7 +36,7 @@ export function createAddressPool({ ec2, interfaceId, initial, cooldownMs, log }
   }
   const inStock = (): string[] => [...free].filter(([, from]) => from <= performance.now()).map(([address]) => address);
 
-  /** At most one call at a time; who comes meanwhile waits for it. */
+  /** At most one call at a time; later callers wait for it. */
   function restock(least: number): Promise<void> {
     const lacking = least - inStock().length;
     if (lacking <= 0) return Promise.resolve();

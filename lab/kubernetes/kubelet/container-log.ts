@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 /** What one run of a container wrote, in the form of the container runtimes: time, stream, `F` for a whole line, text. */
 export interface ContainerLog {
   write(stream: 'stdout' | 'stderr', chunk: Buffer): void;
-  /** The container has ended; those who follow are done. */
+  /** The container has ended; its followers are done. */
   end(): void;
   read(): LogLine[];
   /** Called with each line from now on, until the log ends or the returned function is called. */
@@ -17,7 +17,7 @@ export interface LogLine {
   readonly text: string;
 }
 
-/** A file beyond this becomes the old one, and the one before that is dropped. */
+/** A larger file is rotated, and the previous old one is dropped. */
 const rotateAtBytes = 262_144;
 /** A line beyond this is cut, as runtimes do. */
 const longestLineChars = 16_384;
@@ -81,7 +81,7 @@ function parseLog(text: string): LogLine[] {
   });
 }
 
-/** What of a log is asked for. */
+/** Which part of a log is requested. */
 export interface LogSelection {
   readonly tailLines: number | undefined;
   readonly sinceSeconds: number | undefined;

@@ -31,7 +31,7 @@ export interface KubeletContext {
   readonly limits: ResourceLimits;
   /** The pods on this node. */
   readonly pods: () => Pod[];
-  /** Ways in which the lab was told to be wrong. */
+  /** The lab's sabotage switches. */
   readonly sabotage: { isOn(name: 'slow-start' | 'no-network-policies'): boolean };
   readonly log: (line: string) => void;
 }

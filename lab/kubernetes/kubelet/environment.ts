@@ -12,7 +12,7 @@ export interface PodFacts {
 /** Reads the data of a ConfigMap or a Secret; undefined when there is none of this name. */
 export type DataSource = (kind: 'ConfigMap' | 'Secret', name: string) => Promise<Record<string, string> | undefined>;
 
-/** A reference to nothing, which keeps a container from being made. */
+/** A reference to something missing, which prevents a container from being created. */
 export class ConfigError extends Error {
   override readonly name = 'ConfigError';
 }
@@ -20,7 +20,7 @@ export class ConfigError extends Error {
 /**
  * The environment of a container, its references looked up.
  *
- * @throws ConfigError when one leads to nothing
+ * @throws ConfigError when one refers to something missing
  */
 export async function environmentOf(pod: Pod, container: ContainerSpec, facts: PodFacts, read: DataSource): Promise<Record<string, string>> {
   const env: Record<string, string> = {};
@@ -68,7 +68,7 @@ export function fieldOf(pod: Pod, path: string, facts: PodFacts): string {
   const entry = /^metadata\.(labels|annotations)\['(.+)'\]$/.exec(path);
   if (entry) {
     const value = metadata[entry[1] as 'labels' | 'annotations']?.[entry[2]!];
-    // Since 1.35 the binding copies the node's zone into this label; older servers leave it to nobody.
+    // Since 1.35 the binding copies the node's zone into this label; older servers leave it unset.
     return value ?? (entry[2] === 'topology.kubernetes.io/zone' ? facts.zone : '');
   }
   const fields: Record<string, string | undefined> = {
@@ -91,7 +91,7 @@ export function fieldOf(pod: Pod, path: string, facts: PodFacts): string {
 
 const lines = (map: Record<string, string> = {}): string => Object.entries(map).map(([key, value]) => `${key}=${JSON.stringify(value)}\n`).join('');
 
-/** `$(NAME)` is the value of a variable, `$$` a dollar; what names nothing stays as it is. */
+/** `$(NAME)` is the value of a variable, `$$` a dollar; an unknown name stays as it is. */
 export function expand(text: string, env: Readonly<Record<string, string>>): string {
   return text.replace(/\$\$|\$\(([^)]+)\)/g, (found, name: string | undefined) => (name === undefined ? '$' : Object.hasOwn(env, name) ? env[name]! : found));
 }

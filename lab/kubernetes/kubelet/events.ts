@@ -15,10 +15,10 @@ export interface EventText {
   readonly container?: string | undefined;
 }
 
-/** An object may have this many events at once, then one more each so often: client-go's spam filter. */
+/** An object may have this many events at once, then one more per interval: client-go's spam filter. */
 const burst = 25;
 const refillMs = 300_000;
-/** Events that happen again are counted up in the one that is there; so many are remembered. */
+/** A repeated event increments the count of the existing one; this many are remembered. */
 const mostRemembered = 500;
 
 interface Known {

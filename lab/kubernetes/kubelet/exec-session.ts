@@ -44,7 +44,7 @@ export function execSession(socket: WebSocket, inside: Inside, request: ExecRequ
     if (to === channel.stdin && request.stdin) child.stdin?.write(data.subarray(1));
     else if (to === channel.close && first === channel.stdin) child.stdin?.end();
   });
-  // Who hangs up doesn't want it to go on.
+  // A client that hangs up doesn't want it to keep running.
   socket.on('close', () => child.kill('SIGKILL'));
   socket.on('error', () => child.kill('SIGKILL'));
   child.on('error', (error) => end({ status: 'Failure', message: error.message, reason: 'InternalError', code: 500 }));

@@ -76,7 +76,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
   };
   const tellOfNode = (event: EventText): void => events.record({ kind: 'Node', metadata: { name: node.name, uid: node.name } }, event);
   const workers = new Map<string, PodWorker>();
-  // Those of files run at once; the API comes later.
+  // Static pods run at once; the API comes later.
   let informer: Informer<Pod> | undefined;
   const staticPods = startStaticPods({ context, workers, changed: (key) => informer && mirrors.look(key) });
   const mirrors = keepMirrors({ client, node: node.name, running: staticPods.running, stored: (key) => informer?.store.get(key), log });
@@ -86,7 +86,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     return found && isMirrorOf(found, pod) ? found : undefined;
   }
 
-  /** What befalls a mirror pod in the API concerns the picture alone. */
+  /** What happens to a mirror pod in the API doesn't affect the static pod. */
   function seeMirror(mirror: Pod, isNew: boolean): void {
     const uid = mirror.metadata.annotations![marks.mirror]!;
     if (isNew) context.statuses.rewrite(uid);
@@ -108,7 +108,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
 
   function begin(pod: Pod, uid: string): PodWorker | undefined {
     const isOver = pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed';
-    // What ended before this kubelet's time is only deleted when somebody asks for that.
+    // A pod that ended before this kubelet started is only deleted on request.
     if (isOver && pod.metadata.deletionTimestamp === undefined) return undefined;
     const worker = startPodWorker(context, pod);
     workers.set(uid, worker);
@@ -126,7 +126,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
   await registration.registered;
   const { store } = (informer = startInformer(client, pods, { fieldSelector: `spec.nodeName=${node.name}`, log }));
   for (const key of staticPods.keys()) mirrors.look(key);
-  // The status in the store, not that in memory: an address counts from when others can know it.
+  // The status in the store, not the one in memory: an address only counts once others can know it.
   const policies = startPolicyAgent(client, () => [...store.values()], context.sabotage, log);
   informer.on({ added: policies.changed, changed: policies.changed, deleted: policies.changed });
   informer.on({

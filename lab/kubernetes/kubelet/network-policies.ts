@@ -11,12 +11,12 @@ export interface PolicyAgent {
   changed(): void;
 }
 
-/** Changes that come together are put in force together. */
+/** Changes that arrive together are applied together. */
 const settleMs = 50;
 
 /**
- * Puts the NetworkPolicies of the cluster in force for the pods of this node. All pods and namespaces of the cluster are
- * followed only from the first policy on: until then, nothing of them is needed.
+ * Enforces the cluster's NetworkPolicies for the pods of this node. All pods and namespaces of the cluster are
+ * watched only once there is a policy: until then, they aren't needed.
  *
  * @param localPods the pods of this node that have an address
  */

@@ -81,7 +81,7 @@ const healthy = [
   ['Ready', 'True', 'KubeletReady', 'kubelet is posting ready status'],
 ] as const;
 
-/** A node that works; a condition that was so before keeps its time. */
+/** The conditions of a healthy node; an unchanged condition keeps its transition time. */
 export function nodeConditions(before: readonly Condition[] | undefined, now: string): Condition[] {
   return healthy.map(([type, status, reason, message]) => {
     const old = before?.find((each) => each.type === type);
@@ -90,6 +90,6 @@ export function nodeConditions(before: readonly Condition[] | undefined, now: st
   });
 }
 
-/** Whether the API says of the node what its kubelet says. */
+/** Whether the node's status in the API matches its kubelet's. */
 export const isShownHealthy = (node: Node): boolean =>
   healthy.every(([type, status]) => node.status?.conditions?.some((each) => each.type === type && each.status === status));

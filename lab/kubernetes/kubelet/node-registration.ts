@@ -25,7 +25,7 @@ const reportMs = 300_000;
 const seconds = (): string => `${new Date().toISOString().slice(0, 19)}Z`;
 const micros = (): string => new Date().toISOString().replace('Z', '000Z');
 
-/** Keeps this machine a Node of the cluster: registers it, renews its Lease, and keeps its status what it is. */
+/** Keeps this machine a Node of the cluster: registers it, renews its Lease, and keeps its status up to date. */
 export function keepRegistered({ client, node, timing, log }: RegistrationOptions): Registration {
   const closing = new AbortController();
   const registered = Promise.withResolvers<Node>();
@@ -33,7 +33,7 @@ export function keepRegistered({ client, node, timing, log }: RegistrationOption
   let lease: Lease | undefined;
   let reportedMs = -Infinity;
 
-  /** A Node of this name from before, perhaps of another life of this kubelet, is taken over: what others wrote stays. */
+  /** A Node of this name from before, perhaps from an earlier run of this kubelet, is taken over: what others wrote stays. */
   async function register(): Promise<Node> {
     const wanted = nodeObject(node, seconds());
     try {
@@ -84,7 +84,7 @@ export function keepRegistered({ client, node, timing, log }: RegistrationOption
         await work();
       } catch (error) {
         log(`${what}: ${error instanceof Error ? error.message : String(error)}`);
-        // At once would only add to a server's trouble.
+        // Retrying at once would only add to the server's trouble.
         await pause(Math.min(periodMs, 500), closing.signal);
         continue;
       }

@@ -1,4 +1,4 @@
-/** Waits, or less when the signal comes before. */
+/** Waits, or returns early when the signal aborts. */
 export function pause(ms: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     if (signal?.aborted) return resolve();

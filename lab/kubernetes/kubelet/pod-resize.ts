@@ -4,11 +4,11 @@ import { podRequests, readQuantity, sumRequests } from '../quantity.ts';
 import type { RunningContainer } from './container/index.ts';
 import { containersOf, initContainersOf } from './spec.ts';
 
-/** What a pod has of its node, which may be less or more than its spec asks for by now. */
+/** The resources allocated to a pod, which may be less or more than its spec now asks for. */
 export interface PodResize {
   /** What a container of the pod is given, whether it has started or not. */
   allocated(container: string): ResourceRequirements;
-  /** Gives the containers what the newest spec asks for, where that can be. @returns whether its status is another one now */
+  /** Gives the containers what the newest spec asks for, where possible. @returns whether its status changed */
   look(pod: Pod): boolean;
   /** What a status says of it; nothing when all is done. */
   conditions(): Pick<Condition, 'type' | 'status' | 'reason' | 'message'>[];
@@ -36,7 +36,7 @@ export function createPodResize({ first, allocatable, neighbours, containers }: 
   let pending: Refusal | undefined;
   let failure: string | undefined;
 
-  /** All that is changed, or nothing of it. */
+  /** All of the change is accepted, or none of it. */
   function refusal(wanted: Resources, pod: Pod): Refusal | undefined {
     for (const [name, resources] of wanted) {
       const obstacle = containers.get(name)?.obstacleTo(resources);
@@ -56,7 +56,7 @@ export function createPodResize({ first, allocatable, neighbours, containers }: 
     return undefined;
   }
 
-  /** Whether a container is held to something else than what it is given. */
+  /** Whether a container's enforced resources differ from its allocated ones. */
   function lags(): boolean {
     return [...containers].some(([name, { view }]) => view.resources !== undefined && !isDeepStrictEqual(view.resources, allocated.get(name) ?? {}));
   }

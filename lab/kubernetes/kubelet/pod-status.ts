@@ -17,14 +17,14 @@ export interface PodView {
   readonly over: boolean;
   /** What its containers are given, by name. */
   allocated(container: string): ResourceRequirements;
-  /** What there is to say of a change of that. */
+  /** The conditions of a resize. */
   readonly resize: readonly Pick<Condition, 'type' | 'status' | 'reason' | 'message'>[];
 }
 
-/** The types of conditions that are a kubelet's to write. */
+/** The condition types that a kubelet owns. */
 export const ownConditions = ['PodReadyToStartContainers', 'Initialized', 'Ready', 'ContainersReady'] as const;
 
-/** Those that are there while a resize isn't done. */
+/** The conditions that are present during a resize. */
 export const resizeConditions = ['PodResizePending', 'PodResizeInProgress'] as const;
 
 /**
@@ -112,7 +112,7 @@ function qosClassOf(pod: Pod): string {
   return isGuaranteed ? 'Guaranteed' : 'Burstable';
 }
 
-/** Whether a status in the API says what its kubelet says, in all that is the kubelet's to say. */
+/** Whether a status in the API matches the kubelet's, in all fields that the kubelet owns. */
 export function saysTheSame(theirs: PodStatus | undefined, own: PodStatus): boolean {
   if (theirs?.phase !== own.phase || (own.podIP !== undefined && theirs?.podIP !== own.podIP)) return false;
   const told = (status: PodStatus | undefined): string =>

@@ -17,14 +17,14 @@ import { containersOf, graceOf, initContainersOf, inWords, type ContainerSpec } 
 import { makeVolumes, mountsOf } from './volumes.ts';
 import { apiHost, apiPort } from '../names.ts';
 
-/** One pod on this node, from its first sight to its last trace. */
+/** One pod on this node, from when it is first seen until it is cleaned up. */
 export interface PodWorker {
-  /** The newest that the API says of it. */
+  /** Its latest object from the API. */
   readonly pod: Pod;
-  /** The API says something new of it: what its containers may take is changed while they run, where it can be. */
+  /** Takes a new object from the API: its containers are resized while they run, where possible. */
   update(pod: Pod): void;
   container(name: string): RunningContainer | undefined;
-  /** Ends it: its containers within their grace, then its network, then its object. Only the first call counts. */
+  /** Ends it: its containers within their grace period, then its network, then its object. Only the first call counts. */
   terminate(graceSeconds: number): void;
   /** Resolves when nothing of it is left. */
   readonly ended: Promise<void>;
@@ -78,7 +78,7 @@ export function startPodWorker(context: KubeletContext, first: Pod): PodWorker {
     statuses.put(worker.pod, podStatus(worker.pod, view, statuses.last(uid) ?? worker.pod.status, `${new Date().toISOString().slice(0, 19)}Z`));
   }
 
-  /** What can't be given now may be given later: other pods end. */
+  /** A resize that doesn't fit now may fit later, when other pods end. */
   function lookAtResize(): void {
     clearTimeout(lookingAgain);
     if (phase === 'over' || ending.signal.aborted) return;
@@ -210,7 +210,7 @@ export function startPodWorker(context: KubeletContext, first: Pod): PodWorker {
     phase = 'over';
     await takeDown();
     publish();
-    // Nobody waits for the last word on a static pod, and there may be no API to hear it.
+    // Nobody waits for a static pod's final status, and there may be no API to receive it.
     if (!isStatic(first)) await statuses.written(uid);
     // A pod that has ended by itself keeps its object, and its logs, until somebody deletes it.
     if (!ending.signal.aborted) await new Promise<void>((resolve) => ending.signal.addEventListener('abort', () => resolve(), { once: true }));
@@ -245,5 +245,5 @@ function hostPortsOf(pod: Pod, nodeAddress: string, podAddress: string) {
   );
 }
 
-/** The grace of a pod whose object says so; at least two seconds for one whose object is gone already, as the real one gives. */
+/** A pod's grace period; at least two seconds if its object is already gone, as with the real kubelet. */
 export const graceAtEnd = (pod: Pod, isGone: boolean): number => (isGone ? Math.max(Math.min(graceOf(pod), 30), 2) : graceOf(pod));

@@ -44,9 +44,9 @@ export interface PolicyWorld {
 const directions = { Ingress: { own: 'daddr', peer: 'saddr', chain: 'in' }, Egress: { own: 'saddr', peer: 'daddr', chain: 'out' } } as const;
 
 /**
- * The policies in nft's language, as a network plugin's agent on the node puts them in force. A pod that no policy selects is
+ * The policies in nft's language, as a network plugin's agent on the node enforces them. A pod that no policy selects is
  * open; one that is selected lets through what some policy allows. Only the beginning of a connection is judged, and what the
- * node itself sends, such as probes, is never kept away.
+ * node itself sends, such as probes, is never blocked.
  */
 export function renderPolicies(world: PolicyWorld): string {
   const chains: string[] = [];
@@ -76,7 +76,7 @@ ${jumps.join('')}  }
 const selects = (policy: NetworkPolicy, pod: PolicyPod): boolean =>
   policy.metadata.namespace === pod.namespace && matchesSelector(policy.spec.podSelector ?? {}, pod.labels);
 
-/** Ingress always, when it isn't said; Egress when there are rules for it. */
+/** By default always Ingress, and Egress when there are rules for it. */
 function typesOf({ spec }: NetworkPolicy): readonly ('Ingress' | 'Egress')[] {
   return spec.policyTypes ?? (spec.egress ? ['Ingress', 'Egress'] : ['Ingress']);
 }
@@ -88,7 +88,7 @@ function linesOf(policy: NetworkPolicy, type: 'Ingress' | 'Egress', pod: PolicyP
   return rules.flatMap(({ peers, ports }) => {
     const sources = !peers || peers.length === 0 ? [''] : peers.flatMap((each) => peerMatches(each, peer, policy.metadata.namespace ?? '', world));
     const targets = !ports || ports.length === 0 ? [''] : ports.flatMap((port) => portMatch(port, pod));
-    // An empty match is everything, and nft wants something to stand there.
+    // An empty match is everything, and nft needs an expression there.
     return sources.flatMap((source) => targets.map((target) => [source, target].filter(Boolean).join(' ') || 'meta l4proto { tcp, udp, sctp, icmp }'));
   });
 }

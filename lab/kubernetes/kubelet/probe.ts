@@ -3,7 +3,7 @@ import { request as secureRequest } from 'node:https';
 import { connect } from 'node:net';
 import type { Container, Probe } from '../objects.ts';
 
-/** What one question to a container brought. */
+/** The result of one probe of a container. */
 export interface ProbeResult {
   readonly good: boolean;
   /** Why not, in a kubelet's words. */
@@ -17,7 +17,7 @@ export interface ProbeTarget {
   exec(command: readonly string[], timeoutMs: number): Promise<{ code: number; output: string }>;
 }
 
-/** Asks once. A question that can't be asked, such as one to a port that has no number, is a bad answer. */
+/** Probes once. A probe that can't be run, such as one to an unknown port name, counts as failed. */
 export async function ask(probe: Probe, target: ProbeTarget): Promise<ProbeResult> {
   try {
     return await askOnce(probe, target);

@@ -7,15 +7,15 @@ export interface ProberOptions {
   readonly kind: ProbeKind;
   readonly probe: Probe;
   readonly target: ProbeTarget;
-  /** The probe's opinion has changed, or for liveness and startup: it has failed for good. */
+  /** The probe's result has changed, or for liveness and startup: it has failed for good. */
   readonly decided: (good: boolean) => void;
-  /** One question failed. */
+  /** One attempt failed. */
   readonly failed: (why: string) => void;
-  /** It is not asked while this says so: liveness and readiness wait for startup. */
+  /** It doesn't run while this is true: liveness and readiness wait for startup. */
   readonly isWaiting: () => boolean;
 }
 
-/** Asks a container again and again from its start on, until stopped. */
+/** Probes a container repeatedly from its start until stopped. */
 export function startProber({ kind, probe, target, decided, failed, isWaiting }: ProberOptions): { stop(): void } {
   const periodMs = (probe.periodSeconds ?? 10) * 1000;
   const successThreshold = probe.successThreshold ?? 1;

@@ -3,16 +3,16 @@ import { cgroupTrees, removeCgroup, type CgroupTrees } from '../../cgroups.ts';
 import { limitsOf, makeCgroup, type Cgroup } from './runtime/cgroup.ts';
 import type { ContainerSpec } from './spec.ts';
 
-/** Holds the containers of one kubelet to the limits in their specs, where the system lets it. */
+/** Enforces the limits of one kubelet's containers, where the system allows it. */
 export interface ResourceLimits {
-  /** @param run names this run of the container among all on the node. @returns undefined when nothing is held */
+  /** @param run names this run of the container among all on the node. @returns undefined when nothing is enforced */
   hold(container: ContainerSpec, run: string): Cgroup | undefined;
 }
 
 export interface LimitOptions {
   /** Below each tree of control groups; nobody else's. What an earlier kubelet left there goes. */
   readonly folder: string;
-  /** Says that limits aren't held, and why; each reason once. */
+  /** Reports that limits aren't enforced, and why; each reason once. */
   readonly tell: (message: string) => void;
   readonly trees?: CgroupTrees;
 }
@@ -26,7 +26,7 @@ export function createResourceLimits({ folder, tell, trees = cgroupTrees() }: Li
       if (!limits) return undefined;
       const { cgroup, obstacles } = makeCgroup(trees, join(folder, run), limits);
       for (const obstacle of obstacles) {
-        // The same for every container, but for its name.
+        // The same for every container, except for its name.
         const reason = obstacle.replaceAll(run, '…');
         if (!told.has(reason)) tell(`Limits of containers are not enforced on this node, but count for the scheduler: ${reason}`);
         told.add(reason);

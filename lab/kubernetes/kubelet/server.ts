@@ -15,7 +15,7 @@ export interface KubeletServerOptions {
   readonly log: (line: string) => void;
 }
 
-/** An answer that is not a success, in plain words as kubelets answer. */
+/** An error response, in plain text as kubelets send it. */
 class Refusal extends Error {
   readonly status: number;
   constructor(status: number, message: string) {

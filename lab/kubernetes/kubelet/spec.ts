@@ -43,7 +43,7 @@ export const volumesOf = (pod: Pod): Volume[] => (pod.spec.volumes ?? []) as unk
 export const containersOf = (pod: Pod): ContainerSpec[] => pod.spec.containers;
 export const initContainersOf = (pod: Pod): ContainerSpec[] => pod.spec.initContainers ?? [];
 
-/** `web-1_shop(8dea13ab-…)`: how kubelets write of a pod. */
+/** `web-1_shop(8dea13ab-…)`: how kubelets refer to a pod. */
 export const inWords = ({ metadata }: Pod): string => `${metadata.name}_${metadata.namespace}(${metadata.uid})`;
 
 /** The seconds that a pod has to end by itself. */

@@ -3,7 +3,7 @@ import type { Pod, PodStatus } from '../objects.ts';
 import { pause } from './pause.ts';
 import { ownConditions, resizeConditions, saysTheSame } from './pod-status.ts';
 
-/** Brings the status of pods to the API: the newest of each, in order, for as long as it takes. */
+/** Writes pod statuses to the API: the newest of each, in order, for as long as it takes. */
 export interface StatusWriter {
   put(pod: Pod, status: PodStatus): void;
   /** What was put last. */
@@ -12,7 +12,7 @@ export interface StatusWriter {
   written(uid: string): Promise<void>;
   /** The API has this status now: where it isn't what was put, somebody else wrote it, and it is written again. */
   compare(uid: string, theirs: PodStatus | undefined): void;
-  /** The pod has another object in the API than before, which knows nothing yet. */
+  /** The pod has a new object in the API, with no status yet. */
   rewrite(uid: string): void;
   forget(uid: string): void;
 }
@@ -27,7 +27,7 @@ interface Entry {
 }
 
 const retryMs = 1_000;
-/** So long the watch may be behind one's own writes. */
+/** How far the watch may lag behind our own writes. */
 const settleMs = 1_000;
 
 /** @param objectUid the uid of the object that has the pod's status; undefined while there is none */

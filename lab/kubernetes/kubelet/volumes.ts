@@ -14,7 +14,7 @@ export interface VolumeSources {
 }
 
 /**
- * Makes the volumes of a pod as folders. Called again it fills them anew.
+ * Makes the volumes of a pod as folders. Calling it again refills them.
  *
  * @returns the folder of each, by its name
  * @throws ConfigError when a volume's content isn't there, or its kind isn't one that this node has
@@ -96,7 +96,7 @@ async function dataFiles(
 export function mountsOf(container: ContainerSpec, volumes: ReadonlyMap<string, string>): Mount[] {
   return (container.volumeMounts ?? []).map(({ name, mountPath, subPath, readOnly = false }) => {
     const folder = volumes.get(name);
-    if (folder === undefined) throw new ConfigError(`the container "${container.name}" mounts "${name}", which is no volume of the pod`);
+    if (folder === undefined) throw new ConfigError(`the container "${container.name}" mounts "${name}", which is not a volume of the pod`);
     const source = subPath === undefined ? folder : join(folder, subPath);
     if (statSync(source, { throwIfNoEntry: false }) === undefined) mkdirSync(source, { recursive: true });
     return { source, target: mountPath, readOnly };

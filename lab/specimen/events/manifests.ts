@@ -12,7 +12,7 @@ const labels = { app: name };
 /** The name of each broker's pod, which stays the same for good. */
 export const brokerHosts: readonly string[] = Array.from({ length: replicas }, (_, index) => `${name}-${index}.${name}.${namespace}.svc.cluster.local`);
 
-/** `$POD_NAME` is a variable of the environment. A tag lets a stream be kept by one certain server. */
+/** `$POD_NAME` is an environment variable. A tag lets a stream be pinned to one server. */
 const settings = `server_name: $POD_NAME
 server_tags: [$POD_NAME]
 listen: "0.0.0.0:${clientPort}"

@@ -19,7 +19,7 @@ export function createAdminServer({ metrics, directory, active }: Admin): Server
     const path = request.url?.split('?')[0];
     if (path === '/admin/ping') return directory() ? answer(200, 'pong') : answer(503, 'the first list of endpoints is not there yet\n');
     if (path === '/admin/metrics/prometheus') return answer(200, metrics.text([{ name: 'rt:server:connections:active_requests', labels: { rt: 'outgoing' }, value: active() }, ...gaugesOf(directory())]));
-    answer(404, 'there are /admin/ping and /admin/metrics/prometheus\n');
+    answer(404, 'the only paths are /admin/ping and /admin/metrics/prometheus\n');
   });
 }
 

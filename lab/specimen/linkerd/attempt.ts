@@ -5,13 +5,13 @@ import type { Endpoint } from './endpoint.ts';
 export interface Outgoing {
   readonly method: string;
   readonly path: string;
-  /** Names and values in turn. */
+  /** Alternating names and values. */
   readonly headers: readonly string[];
   /** Where its body comes from; undefined when it has none. */
   readonly body: IncomingMessage | undefined;
 }
 
-/** Why there is no answer, in the words of metrics. */
+/** Why there is no answer, as the metrics name it. */
 export type Failure = 'refused' | 'unreachable' | 'connect_timeout' | 'attempt_timeout' | 'reset' | 'deadline' | 'cancelled';
 
 export type Outcome =
@@ -22,11 +22,11 @@ export type Outcome =
 /** How long one attempt may take. */
 export interface AttemptTimeouts {
   readonly connectTimeoutMs: number;
-  /** From the connection to the head of the answer; 0: as long as the request has. */
+  /** From connecting to the response headers; 0: up to the request's deadline. */
   readonly attemptTimeoutMs: number;
 }
 
-/** Why the signal ends a request. */
+/** Why the signal aborted a request. */
 export class Ended extends Error {
   override readonly name = 'Ended';
   readonly failure: 'deadline' | 'cancelled';
@@ -66,7 +66,7 @@ export function attempt(endpoint: Endpoint, { method, path, headers, body }: Out
       clearTimeout(timer);
       resolve({ answer });
     });
-    // After the answer has begun this is said by the answer as well.
+    // Once the response has begun, it reports this error too.
     outgoing.on('error', (error) => resolve({ failure: failureOf(error, sent), sent, message: error.message }));
     outgoing.on('close', () => {
       clearTimeout(timer);

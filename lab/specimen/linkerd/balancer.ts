@@ -3,16 +3,16 @@ import type { Endpoint } from './endpoint.ts';
 /** The endpoints of one service, and which of them gets the next request. */
 export interface Balancer {
   readonly endpoints: readonly Endpoint[];
-  /** What the service has now: those that stay keep what is known of them. */
+  /** The service's current addresses: those that stay keep their state. */
   update(addresses: readonly string[]): void;
   /**
-   * @param tried those that this request was sent to already: only when there is no other is one of them asked again
+   * @param tried the endpoints that this request has already tried: they are only picked when there is no other
    * @returns undefined when there is none at all
    */
   pick(tried: ReadonlySet<Endpoint>, nowMs: number): Endpoint | undefined;
 }
 
-/** Of two that chance picks the one with less under way: power of two choices, least loaded; `p2c`, the default of linkerd 1.x. */
+/** Of two random endpoints, picks the less loaded: power of two choices, or `p2c`, the default of linkerd 1.x. */
 export function createBalancer(make: (address: string) => Endpoint): Balancer {
   let endpoints: Endpoint[] = [];
   return {
@@ -27,11 +27,11 @@ export function createBalancer(make: (address: string) => Endpoint): Balancer {
     pick(tried, nowMs) {
       const untried = endpoints.filter((endpoint) => !tried.has(endpoint));
       const candidates = untried.length > 0 ? untried : endpoints;
-      // One on probation comes first: without a request it would never be found well again.
+      // One on probation comes first: without a request it would never be found healthy again.
       const probation = candidates.find(({ accrual }) => accrual.state(nowMs) === 'probation' && accrual.isOpen(nowMs));
       if (probation) return probation;
       const open = candidates.filter(({ accrual }) => accrual.isOpen(nowMs));
-      // When all are given up, requests go to them anyway: a guess is better than no answer.
+      // When all are marked dead, requests go to them anyway: a guess is better than no answer.
       return lessLoaded(open.length > 0 ? open : candidates);
     },
   };

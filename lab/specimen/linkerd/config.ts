@@ -1,18 +1,18 @@
 import { configMaps, startInformer, type Client } from '../../kubernetes/client/index.ts';
 import type { ConfigMap } from '../../kubernetes/objects.ts';
 
-/** Where the proxies read how they are to behave, and whose keys are `true` or `false`. */
+/** The ConfigMap that the proxies read their behaviour from; its values are `true` or `false`. */
 export const configName = 'linkerd-config';
 
-/** Ways in which the proxy can be made wrong. */
+/** Ways in which the proxy can be sabotaged. */
 export const configKeys = {
-  /** It never sends a request twice. */
+  /** It never retries a request. */
   noRetries: 'no-retries',
   /** It doesn't start while a service has no endpoints: the bug of October 2017. */
   crashOnEmptyEndpoints: 'crash-on-empty-endpoints',
-  /** It asks the name server before each request, and remembers nothing. */
+  /** It asks the name server before each request, and caches nothing. */
   needsDns: 'needs-dns',
-  /** What it holds back holds up all that come after. */
+  /** A delayed request holds up all those behind it. */
   oneLine: 'one-line',
 } as const;
 

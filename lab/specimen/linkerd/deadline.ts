@@ -5,18 +5,18 @@ export const deadlineHeader = 'l5d-ctx-deadline';
 
 /** When a request has to be answered. */
 export interface Deadline {
-  /** How much time is left; not above what any request gets. */
+  /** How much time is left; never more than the total timeout. */
   readonly leftMs: number;
   /** For the next hop. */
   readonly header: string;
 }
 
 /**
- * The deadline of a request: the one it came with, unless that is later than any request gets.
+ * The deadline of a request: the one it came with, unless that is later than the total timeout allows.
  *
  * @param given the header, if there is one that can be read
  * @param nowMs milliseconds since 1970
- * @param longestMs what any request gets
+ * @param longestMs the total timeout
  */
 export function deadlineOf(given: string | undefined, nowMs: number, longestMs: number): Deadline {
   const asked = form.exec(given ?? '')?.[2];

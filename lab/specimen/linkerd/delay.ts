@@ -2,8 +2,8 @@ import { pods, startInformer, type Client } from '../../kubernetes/client/index.
 import type { Pod } from '../../kubernetes/objects.ts';
 
 /**
- * Annotations of the proxy's own pod, by which whoever may change it tells the proxy to delay requests, as over a bad line;
- * linkerd 1.x has no such thing. What it does it says in the third.
+ * Annotations on the proxy's own pod that make it delay requests, as over a slow link;
+ * linkerd 1.x has no such thing. It reports what it does in the third one.
  */
 export const delayAnnotations = {
   takes: 'firedrill.dev/takes-delay',
@@ -12,7 +12,7 @@ export const delayAnnotations = {
 } as const;
 
 export interface Delays {
-  /** How long a request for this service (`accounts.bank`) is held back, in milliseconds; drawn anew for each. */
+  /** How long a request for this service (`accounts.bank`) is held back, in milliseconds; drawn afresh for each request. */
   forRequest(service: string): number;
   close(): void;
 }
@@ -37,17 +37,17 @@ export function followDelays(client: Client, namespace: string, name: string, lo
     const annotations = own.metadata.annotations ?? {};
     const text = annotations[delayAnnotations.delay];
     const read = text === undefined ? nothing : readDelay(text);
-    if (!read) return log(`can't read what delay is asked for: ${text}`);
+    if (!read) return log(`can't parse the requested delay: ${text}`);
     asked = read;
     if (annotations[delayAnnotations.inForce] === text) return;
     await client.patch(pods, { namespace, name }, 'merge', { metadata: { uid: own.metadata.uid, annotations: { [delayAnnotations.inForce]: text ?? null } } });
-    log(text === undefined ? 'delays nothing any more' : `delays as asked for: ${text}`);
+    log(text === undefined ? 'no longer delaying requests' : `delaying requests: ${text}`);
   };
   const look = (): void => {
     const own = informer.store.get(`${namespace}/${name}`);
     if (!own) return;
     answer(own).catch((error: unknown) => {
-      log(`could not say how it delays: ${error instanceof Error ? error.message : String(error)}`);
+      log(`could not report its delay: ${error instanceof Error ? error.message : String(error)}`);
       setTimeout(() => void (closed || look()), tellAgainMs).unref();
     });
   };
@@ -61,7 +61,7 @@ export function followDelays(client: Client, namespace: string, name: string, lo
   };
 }
 
-/** Undefined when it is nothing that can be done. */
+/** Undefined if it is invalid. */
 function readDelay(text: string): Asked | undefined {
   try {
     const { ms, services, percent } = JSON.parse(text) as Partial<Asked>;

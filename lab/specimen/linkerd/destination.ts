@@ -6,7 +6,7 @@ export interface Destination {
   readonly port: string | undefined;
 }
 
-/** A request line taken apart. */
+/** A parsed request line. */
 export interface Target {
   readonly destination: Destination;
   /** What the service gets as its Host header. */
@@ -20,7 +20,7 @@ const absoluteForm = /^http:\/\/(?:[^/?#@]*@)?([^/?#]+)([^#]*)/i;
 const name = /^([a-z0-9-]+)(?:\.([a-z0-9-]+)(?:\.svc(?:\.[a-z0-9.-]+)?)?)?(?::([a-z0-9-]+))?$/;
 
 /**
- * Whom a request is for: by its whole address, as a proxy gets it (RFC 9112, 3.2.2), or by its Host header.
+ * A request's destination: from its absolute URL, as a proxy gets it (RFC 9112, 3.2.2), or from its Host header.
  *
  * @param usualNamespace where a service without a namespace is looked for
  * @returns undefined when it names no service

@@ -12,11 +12,11 @@ export interface Directory {
   balancers(): ReadonlyMap<string, Balancer>;
 }
 
-/** More than there are services and ports; names that are made up must not fill the memory. */
+/** More than there are services and ports; made-up names must not fill the memory. */
 const mostBalancers = 1_000;
 
 /**
- * @param endpoints what is known of them; while the API is down, what was known last
+ * @param endpoints their state; while the API is down, the last known one
  * @param make an endpoint for an address of a service
  */
 export function createDirectory(endpoints: Informer<Endpoints>, make: (service: string, address: string) => Endpoint): Directory {

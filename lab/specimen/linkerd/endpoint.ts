@@ -1,7 +1,7 @@
 import { Agent } from 'node:http';
 import { createFailureAccrual, type AccrualEvents, type FailureAccrual, type FailureAccrualOptions } from './failure-accrual.ts';
 
-/** One address of a service: its connections, what is under way with it, and its circuit breaker. */
+/** One address of a service: its connections, its requests in flight, and its circuit breaker. */
 export interface Endpoint {
   /** `10.200.1.40:8080` */
   readonly address: string;
@@ -9,9 +9,9 @@ export interface Endpoint {
   readonly port: number;
   readonly pool: Agent;
   readonly accrual: FailureAccrual;
-  /** Requests under way. */
+  /** Requests in flight. */
   load: number;
-  /** Ends the connections that wait; those in use go on until their answers are there. */
+  /** Closes idle connections; those in use stay until their responses arrive. */
   close(): void;
 }
 

@@ -1,5 +1,5 @@
 export interface FailureAccrualOptions {
-  /** So many failures in a row mark an endpoint as dead. */
+  /** This many failures in a row mark an endpoint as dead. */
   readonly failures: number;
   /** The pause before a dead one is tried again: the first, and the longest. */
   readonly backOff: { readonly minMs: number; readonly maxMs: number };
@@ -14,13 +14,13 @@ export type EndpointState = 'alive' | 'dead' | 'probation';
 /** The circuit breaker of one endpoint. */
 export interface FailureAccrual {
   state(nowMs: number): EndpointState;
-  /** Whether it should get a request: it is alive, or on probation with none under way. */
+  /** Whether it should get a request: it is alive, or on probation with none in flight. */
   isOpen(nowMs: number): boolean;
   /** It gets a request. */
   begin(nowMs: number): void;
   succeeded(): void;
   failed(nowMs: number): void;
-  /** The request was given up by its client: it tells nothing. */
+  /** The client abandoned the request, which says nothing about the endpoint. */
   abandoned(): void;
 }
 

@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 
-/** What is between two neighbours and no further (RFC 9110, 7.6.1). Framing is Node's to write again. */
+/** Hop-by-hop headers (RFC 9110, 7.6.1). Node rewrites the framing. */
 const betweenNeighbours = new Set(['connection', 'keep-alive', 'proxy-connection', 'proxy-authenticate', 'proxy-authorization', 'te', 'trailer', 'transfer-encoding', 'upgrade']);
 
 /** The headers of a message that go on to the next hop, in their order and as they were written. */

@@ -1,6 +1,6 @@
 /**
  * The stand-in for linkerd 1.x: an HTTP proxy that finds services by watching Endpoints, balances, retries, gives up, breaks
- * circuits and tells what it does.
+ * circuits and reports metrics.
  */
 import { once } from 'node:events';
 import type { Server } from 'node:http';
@@ -22,7 +22,7 @@ export interface LinkerdOptions extends Pick<ProxyOptions, 'namespace' | 'budget
   /** Its own pod, whose annotations it follows; undefined: none. */
   readonly podName?: string | undefined;
   readonly host: string;
-  /** 0: any that is free. */
+  /** 0: any free port. */
   readonly proxyPort: number;
   readonly adminPort: number;
   readonly log: (line: string) => void;
@@ -31,11 +31,11 @@ export interface LinkerdOptions extends Pick<ProxyOptions, 'namespace' | 'budget
 export interface Linkerd {
   readonly proxyPort: number;
   readonly adminPort: number;
-  /** Accepts no more, and finishes what is under way. Resolves when that is done, or when its time is over. */
+  /** Stops accepting, and finishes requests in flight. Resolves when that is done, or on timeout. */
   close(withinMs: number): Promise<void>;
 }
 
-/** What the list of endpoints said can't be read. */
+/** The list of endpoints can't be parsed. */
 export class ParseError extends Error {
   override readonly name = 'ParseError';
 }
@@ -78,7 +78,7 @@ export async function startLinkerd(options: LinkerdOptions): Promise<Linkerd> {
     response.on('close', () => active--);
   });
   const proxyPort = await listen(proxy, options.proxyPort, host);
-  log(`listens on ${host}:${proxyPort}, knows ${informer.store.size} services`);
+  log(`listening on ${host}:${proxyPort}, knows ${informer.store.size} services`);
   return {
     proxyPort,
     adminPort,

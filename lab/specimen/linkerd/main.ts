@@ -9,15 +9,15 @@ import { usualRetryBudget } from './retry-budget.ts';
 
 const { values } = parseArgs({
   options: {
-    /** Where services are that are named without a namespace. */
+    /** The default namespace for services. */
     namespace: { type: 'string', default: 'default' },
     /** How long a dead endpoint is left alone, at first and at the longest. */
     'backoff-min-ms': { type: 'string', default: String(usualFailureAccrual.backOff.minMs) },
     'backoff-max-ms': { type: 'string', default: String(usualFailureAccrual.backOff.maxMs) },
     'total-timeout-ms': { type: 'string', default: '10000' },
-    /** How long one endpoint has to begin its answer; as long as the request has, when left out. */
+    /** How long one endpoint has to begin its answer; by default, up to the request's deadline. */
     'attempt-timeout-ms': { type: 'string', default: '0' },
-    /** Loads the program and ends. */
+    /** Loads the program and exits. */
     check: { type: 'boolean', default: false },
   },
 });
@@ -28,7 +28,7 @@ const read = (file: string): string => readFileSync(`${account}/${file}`, 'utf8'
 const log = (line: string): void => void process.stdout.write(`linkerd: ${line}\n`);
 const { KUBERNETES_SERVICE_HOST: apiHost = 'kubernetes.default.svc', KUBERNETES_SERVICE_PORT: apiPort = '443' } = process.env;
 
-/** What is under way has this long when the pod is told to end. */
+/** How long requests in flight get when the pod is terminated. */
 const drainMs = 2_000;
 
 const start = (): Promise<Linkerd> =>

@@ -5,7 +5,7 @@ export interface Metrics {
   count(name: string, labels?: Labels): void;
   /** @param ms a latency */
   observe(name: string, ms: number, labels?: Labels): void;
-  /** @param gauges what is read off only now */
+  /** @param gauges values that are read at scrape time */
   text(gauges: readonly { readonly name: string; readonly labels: Labels; readonly value: number }[]): string;
 }
 

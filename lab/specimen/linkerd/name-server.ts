@@ -1,7 +1,7 @@
 import { Resolver } from 'node:dns/promises';
 
 const resolver = new Resolver({ timeout: 1_000, tries: 1 });
-/** What a name server says of names that it doesn't know, or has no address for. */
+/** A name server's replies for names that it doesn't know, or has no address for. */
 const answers = new Set(['ENOTFOUND', 'ENODATA']);
 
 /**

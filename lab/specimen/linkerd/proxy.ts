@@ -17,16 +17,16 @@ import { traceHeaders } from './trace.ts';
 export interface ProxyOptions extends AttemptTimeouts {
   readonly directory: Directory;
   readonly metrics: Metrics;
-  /** Where services are that are named without a namespace. */
+  /** The default namespace for services. */
   readonly namespace: string;
   readonly budget: RetryBudgetOptions;
-  /** What a request has from its arrival to the end of its answer, when its deadline isn't earlier. */
+  /** The time limit from a request's arrival to the end of its response, unless its deadline is earlier. */
   readonly totalTimeoutMs: number;
-  /** Whether the sabotage is on that removes retries. */
+  /** Whether the sabotage that disables retries is on. */
   readonly isWithoutRetries: () => boolean;
-  /** Whether the sabotage is on that asks the name server before each request. */
+  /** Whether the sabotage that does a DNS lookup before each request is on. */
   readonly needsDns: () => boolean;
-  /** Whether the sabotage is on that lets requests wait behind those that are held back. */
+  /** Whether the sabotage that queues requests behind delayed ones is on. */
   readonly isOneLine: () => boolean;
   /** How long a request for a service is held back before it is sent, in milliseconds. */
   readonly delayOf: (service: string) => number;
@@ -47,7 +47,7 @@ export function createProxy(options: ProxyOptions): Server {
     return budget;
   };
 
-  /** Ends when the last of those that stand in line has gone on. */
+  /** Resolves when the last queued request has been sent on. */
   let line = Promise.resolve();
   const holdBack = (delayMs: number): Promise<void> => {
     if (!options.isOneLine()) return wait(delayMs);
@@ -80,7 +80,7 @@ interface Routing {
   readonly service: string;
   readonly budget: RetryBudget;
   readonly options: ProxyOptions;
-  /** Waits for so long, and for those before. */
+  /** Waits this long, and for the requests ahead of it. */
   readonly holdBack: (delayMs: number) => Promise<void>;
 }
 
@@ -137,7 +137,7 @@ function maySpend({ budget, service, options }: Routing): boolean {
   return false;
 }
 
-/** Asks an endpoint once. Its load stays counted. What the answer says of it is told to its circuit breaker. */
+/** Sends to an endpoint once. Its load stays counted. The result is reported to its circuit breaker. */
 async function ask(endpoint: Endpoint, outgoing: Outgoing, options: ProxyOptions, signal: AbortSignal): Promise<Outcome> {
   const { metrics } = options;
   const { accrual, address } = endpoint;
@@ -157,13 +157,13 @@ async function ask(endpoint: Endpoint, outgoing: Outgoing, options: ProxyOptions
   return outcome;
 }
 
-/** Gives an answer to the client. One that breaks off breaks the client's connection: half an answer must not look whole. */
+/** Passes a response to the client. A truncated one closes the client's connection: half a response must not look complete. */
 function pass(answer: IncomingMessage, { response, service, options: { metrics } }: Routing, { accrual }: Endpoint): void {
   const { statusCode = 502, statusMessage = '' } = answer;
   metrics.count(statusCode < 500 ? 'rt:service:success' : 'rt:service:failures', { rt, service, ...(statusCode < 500 ? {} : { exception: 'status_5xx' }) });
   response.writeHead(statusCode, statusMessage, headersForNextHop(answer.rawHeaders, answer.headers));
   pipeline(answer, response, (error) => {
-    // When the client has gone, nothing is said of the endpoint.
+    // A client that went away says nothing about the endpoint.
     if (!error || !answer.errored) return;
     metrics.count('rt:service:failures', { rt, service, exception: 'broken_off' });
     accrual.failed(performance.now());
@@ -186,7 +186,7 @@ function outgoingOf(incoming: IncomingMessage, { authority, path, destination }:
   return { method, path, headers: [...kept, ...Object.entries(added).flat()], body: hasBody ? incoming : undefined };
 }
 
-/** An answer of the proxy's own, which says so in `l5d-err`. */
+/** The proxy's own response, marked with `l5d-err`. */
 function refuse(response: ServerResponse, status: number, why: string, retryable = false): void {
   if (response.headersSent || response.destroyed) return void response.destroy();
   const text = `${why}\n`;
@@ -199,7 +199,7 @@ function refuse(response: ServerResponse, status: number, why: string, retryable
   response.end(text);
 }
 
-/** Also when that has been already. */
+/** Also if it has already closed. */
 function whenClosed(response: ServerResponse, action: () => void): void {
   if (response.closed) action();
   else response.once('close', action);

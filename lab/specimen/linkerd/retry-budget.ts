@@ -1,5 +1,5 @@
 export interface RetryBudgetOptions {
-  /** So many retries a second are always allowed. */
+  /** This many retries per second are always allowed. */
   readonly minRetriesPerSec: number;
   /** And this share of the requests: 0.2 is one in five. */
   readonly percentCanRetry: number;

@@ -2,8 +2,8 @@ import { randomBytes } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 
 /**
- * The headers by which a request can be followed through the services, in the three forms that are about. Those it came with
- * stay as they are; those that are absent are made, for the same trace where its number is known.
+ * The headers by which a request can be followed through the services, in the three forms in common use. Those it came with
+ * stay as they are; those that are absent are generated, for the same trace if its id is known.
  *
  * @returns the headers that have to be added, and `l5d-reqid`
  */
@@ -17,7 +17,7 @@ export function traceHeaders(given: IncomingHttpHeaders): Record<string, string>
   return { ...made, 'l5d-reqid': trace.slice(-16) };
 }
 
-/** The trace's number, hexadecimal; undefined when no header tells it. */
+/** The trace id, in hex; undefined when no header has it. */
 function traceOf(given: IncomingHttpHeaders): string | undefined {
   const { 'x-b3-traceid': b3, traceparent, 'l5d-ctx-trace': linkerd } = given;
   if (typeof b3 === 'string' && /^(?:[0-9a-f]{16}|[0-9a-f]{32})$/.test(b3)) return b3;

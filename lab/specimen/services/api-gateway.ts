@@ -1,10 +1,10 @@
 import { notFound, type Service, type Surroundings } from './service.ts';
 import { shifted, shiftsIn } from './shift.ts';
 
-/** What is reached from outside, by the first part of the path. */
+/** What can be reached from outside, by the first part of the path. */
 const routes = ['accounts', 'cards', 'pots', 'feed', 'payments'];
 
-/** Of a request and of an answer, what concerns more than this hop. */
+/** The request and response headers that are passed on. */
 const passed = { up: ['content-type', 'idempotency-key', 'accept'], down: ['content-type', 'x-served-by', 'x-version', 'idempotent-replayed', 'l5d-err'] };
 
 /** Sends each request to the service of its path; a part of it, as SHIFT says, to a new version. */

@@ -6,13 +6,13 @@ import type { EventSurroundings } from './service.ts';
 export interface ConsumeOptions {
   readonly topic: string;
   readonly group: string;
-  /** How often it works off what has come. */
+  /** How often it processes new events. */
   readonly everyMs: number;
-  /** @throws Unfit for an event that it can never take */
+  /** @throws Unfit for an event that it can never process */
   take(text: string, bus: EventBus): Promise<void>;
 }
 
-/** An event that a consumer can't take, now or ever. */
+/** An event that a consumer can't process, now or ever. */
 export class Unfit extends Error {
   override readonly name = 'Unfit';
 }
@@ -22,8 +22,8 @@ const askedAtOnce = 10;
 const againMs = 250;
 
 /**
- * Works off events a batch at a time. Each is acknowledged once the whole batch is done: if this pod dies before, others get all of
- * it again. What can never be taken is set aside under `<group>.refused`, so that it holds up nothing.
+ * Processes events a batch at a time. Each is acknowledged once the whole batch is done: if this pod dies before, others get all of
+ * it again. What can never be processed is set aside under `<group>.refused`, so that it holds up nothing.
  */
 export function consume({ use, wrong, log, onEnd }: EventSurroundings, { topic, group, everyMs, take }: ConsumeOptions): void {
   const inHand: JsMsg[] = [];
@@ -35,7 +35,7 @@ export function consume({ use, wrong, log, onEnd }: EventSurroundings, { topic, 
       const consumer = await bus.consumer(topic, group);
       messages = await consumer.consume({ max_messages: askedAtOnce, expires: 2_000, abort_on_missing_resource: true, callback: hear });
       const error = await messages.closed();
-      if (!ending) log(`${topic} is gone${error ? `: ${error.message}` : ''}; looks for it again`);
+      if (!ending) log(`${topic} is gone${error ? `: ${error.message}` : ''}; looking for it again`);
       await pause(againMs);
     }
   }
@@ -51,7 +51,7 @@ export function consume({ use, wrong, log, onEnd }: EventSurroundings, { topic, 
         return await take(message.string(), bus);
       } catch (error) {
         if (!(error instanceof Unfit)) throw error;
-        log(`can't take event ${message.seq}: ${error.message}`);
+        log(`can't process event ${message.seq}: ${error.message}`);
         if (!wrong.has('retries-forever')) return bus.publish(`${group}.refused`, `${message.seq}`, { why: error.message, event: message.string() });
         await pause(againMs);
       }

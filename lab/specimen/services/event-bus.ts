@@ -4,9 +4,9 @@ import { connect, type NatsConnection } from '@nats-io/transport-node';
 import type { Wrong } from './event-settings.ts';
 
 export interface EventBus {
-  /** Publishes to `payments.made` and the like: tries until a broker has it, which then has it once. */
+  /** Publishes to `payments.made` and the like: retries until a broker has it, without duplicates. */
   publish(topic: string, id: string, event: unknown): Promise<void>;
-  /** Hears of each event of a topic from now on, as every pod does that calls this. */
+  /** Receives each event of a topic from now on, as does every pod that calls this. */
   follow(topic: string, hear: (text: string) => void): Promise<void>;
   /** The events of a topic that are shared out among the pods of a group. */
   consumer(topic: string, group: string): Promise<Consumer>;
@@ -19,11 +19,11 @@ export interface BusOptions {
   readonly log: (line: string) => void;
 }
 
-/** Each is kept by all three brokers. Made wrong, each is kept by another one alone, so that there is none that can be lost. */
+/** Each is stored on all three brokers. Under sabotage, each is stored on a different single broker, so losing any broker loses one. */
 const streams = ['payments', 'ledger', 'notifications'];
 const againMs = 250;
 const answerWithinMs = 2_000;
-/** An event that a pod has taken and not acknowledged for so long is given to another. */
+/** An event that a pod has taken and not acknowledged for this long is given to another. */
 const ackWithinMs = 5_000;
 
 export async function connectBus({ servers, wrong, log }: BusOptions): Promise<EventBus> {
@@ -42,9 +42,9 @@ export async function connectBus({ servers, wrong, log }: BusOptions): Promise<E
       return withStream('publish to', topic, async () => {
         const { seq } = await client.publish(topic, JSON.stringify(event), { msgID, retries: 0 });
         if (seq > 0) return;
-        // Before nats-server 2.11, a broker that stops leading may remember the id of what it has not kept, and take each further try for a duplicate.
+        // Before nats-server 2.11, a broker that stops leading may remember the id of a message that it didn't store, and treat each retry as a duplicate.
         msgID += ' again';
-        throw new Error('a broker has its id, and not the event');
+        throw new Error('a broker has its id, but not the event');
       });
     },
     follow: (topic, hear) => withStream('follow', topic, () => follow(client, topic, hear)),

@@ -1,10 +1,10 @@
-/** Where a service reads the addresses of the brokers: a ConfigMap that is there when they are. */
+/** Where a service reads the addresses of the brokers: a ConfigMap that exists when they do. */
 export const brokersKey = { name: 'events', key: 'BROKERS' } as const;
 
-/** On the pods of services that deal with events: in which ways they are made wrong, with commas between. */
+/** On the pods of services that handle events: their active sabotages, separated by commas. */
 export const wrongAnnotation = 'lab.example.com/wrong';
 
-/** Ways in which services deal with events wrongly. */
+/** Ways in which services can mishandle events. */
 export const wrongs = {
   'consumer-acks-early': 'acks-early',
   'consumer-retries-forever': 'retries-forever',

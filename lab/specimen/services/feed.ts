@@ -4,7 +4,7 @@ import { isAccount } from './customers.ts';
 import type { MeshAnswer } from './mesh.ts';
 import { notFound, ok, refused, type Service, type Surroundings } from './service.ts';
 
-/** So many payments are remembered; the oldest are forgotten first. */
+/** This many payments are remembered; the oldest are forgotten first. */
 const mostRemembered = 1_000;
 
 interface Paid {
@@ -13,7 +13,7 @@ interface Paid {
 }
 
 /**
- * `GET /feed/:account`: what there is to tell, put together from accounts and cards, which it asks at the same time, and payments that
+ * `GET /feed/:account`: the account's feed, put together from accounts and cards, which it calls at the same time, and payments that
  * it has heard of.
  */
 export const feed = ({ mesh, events }: Surroundings): Service => {
@@ -39,7 +39,7 @@ export const feed = ({ mesh, events }: Surroundings): Service => {
 
 const jsonOf = ({ body }: MeshAnswer): unknown => JSON.parse(body.toString());
 
-/** @returns undefined for an event that is no payment */
+/** @returns undefined for an event that is not a payment */
 function paidIn(text: string): Paid | undefined {
   try {
     const { account, amountPence } = JSON.parse(text) as Partial<Paid>;

@@ -5,7 +5,7 @@ import { notFound, ok, type Service, type Surroundings } from './service.ts';
 /** A ledger writes several bookings at once. */
 const everyMs = 500;
 
-/** Books each payment that was made, and tells of it. `GET /ledger`: how many this pod has booked. */
+/** Books each payment that was made, and publishes an event. `GET /ledger`: how many this pod has booked. */
 export const ledger = ({ events }: Surroundings): Service => {
   let booked = 0;
   if (events) {

@@ -10,7 +10,7 @@ import type { EventSurroundings } from './service.ts';
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
-    /** Loads the program and ends. */
+    /** Loads the program and exits. */
     check: { type: 'boolean', default: false },
   },
 });
@@ -22,11 +22,11 @@ if (values.check) {
 const [name = ''] = positionals;
 const make = services[name];
 if (!make) {
-  process.stderr.write(`there is no service "${name}"; there are ${Object.keys(services).join(', ')}\n`);
+  process.stderr.write(`there is no service "${name}"; choose one of ${Object.keys(services).join(', ')}\n`);
   process.exit(2);
 }
 
-/** As long as a kubelet's probe and linkerd's watch need to hear of it. */
+/** As long as a kubelet's probe and linkerd's watch need to notice. */
 const drainMs = 3_000;
 
 const { env } = process;
@@ -38,12 +38,12 @@ const pod = env.POD_NAME ?? '-';
 const finishers: (() => Promise<void>)[] = [];
 const events = env.BROKERS ? await eventsOf(env.BROKERS) : undefined;
 const served = await serve(make({ mesh, env, ...(events && { events }) }), { host: '0.0.0.0', port: Number(env.PORT ?? 8080), pod, version: env.VERSION ?? 'v1', log });
-log(`${pod} listens on ${served.port}, and reaches others through ${proxy.host}`);
+log(`${pod} is listening on ${served.port}, and reaches others through ${proxy.host}`);
 endOnSignal(async () => {
   await Promise.all([served.end(drainMs), ...finishers.map((finish) => finish())]);
 }, log);
 
-/** What few services need is not loaded by the others. */
+/** Loaded lazily, as few services need it. */
 async function eventsOf(servers: string): Promise<EventSurroundings> {
   const { connectBus } = await import('./event-bus.ts');
   const wrong = new Set((env.WRONG ?? '').split(',') as Wrong[]);

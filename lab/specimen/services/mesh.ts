@@ -9,13 +9,13 @@ export interface MeshAnswer {
 export interface MeshCall {
   readonly method?: string;
   readonly path: string;
-  /** Those of the request that it is made for: what says whose it is goes on. */
+  /** The headers of the incoming request: its context headers are passed on. */
   readonly context: IncomingHttpHeaders;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Buffer | undefined;
 }
 
-/** The way to the other services: through the linkerd of the own node, and no other. */
+/** The way to the other services: through the linkerd on the same node, and no other. */
 export interface Mesh {
   /** @throws NoAnswer when linkerd can't be reached, or breaks off */
   call(service: string, call: MeshCall): Promise<MeshAnswer>;

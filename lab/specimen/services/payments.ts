@@ -9,12 +9,12 @@ interface Payment {
   readonly amountPence: number;
 }
 
-/** So many are remembered by their keys; the oldest are forgotten first. */
+/** This many are remembered by their keys; the oldest are forgotten first. */
 const mostRemembered = 10_000;
 
 /**
  * `POST /payments`: pays when the account has enough. The same `idempotency-key` gives the same answer again, and pays once,
- * also while the first is under way; as long as it is the same pod that is asked. Where there are brokers, the event `payments.made`
+ * even while the first is in flight, as long as the same pod gets it. Where there are brokers, the event `payments.made`
  * follows.
  */
 export const payments = ({ mesh, events }: Surroundings): Service => {
@@ -27,7 +27,7 @@ export const payments = ({ mesh, events }: Surroundings): Service => {
     const { balancePence } = JSON.parse(found.body.toString()) as Account;
     if (amountPence > balancePence) return refused(422, `account ${account} has ${balancePence} pence, and ${amountPence} were to be paid`);
     const payment = { id: `pay_${randomUUID()}`, account, to, amountPence };
-    // Whoever pays doesn't wait for those who hear of it.
+    // The payer doesn't wait for the event's consumers.
     events?.use((bus) => bus.publish('payments.made', payment.id, payment));
     return { status: 201, body: { ...payment, state: 'accepted' } };
   }
@@ -43,7 +43,7 @@ export const payments = ({ mesh, events }: Surroundings): Service => {
     const answer = pay(payment, asked);
     remembered.set(key, answer);
     if (remembered.size > mostRemembered) remembered.delete(remembered.keys().next().value!);
-    // What was not decided may be asked again.
+    // A request that failed may be retried.
     answer.then(({ status }) => status >= 500 && remembered.delete(key), () => remembered.delete(key));
     return answer;
   };

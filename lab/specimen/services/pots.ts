@@ -9,7 +9,7 @@ export interface Pot {
 
 const names = ['Holidays', 'Rent', 'Rainy days'];
 
-/** `GET /pots/:account`: what was put aside, none to three. */
+/** `GET /pots/:account`: what was put aside, zero to three pots. */
 export const pots = (): Service => (asked) => {
   const [, account, ...rest] = asked.segments;
   if (asked.method !== 'GET' || rest.length > 0 || !isAccount(account)) return notFound(asked);

@@ -6,9 +6,9 @@ import { refused, type Answer, type Asked, type Service } from './service.ts';
 
 export interface ServeOptions {
   readonly host: string;
-  /** 0: any that is free. */
+  /** 0: any free port. */
   readonly port: number;
-  /** Who answers is told to whoever asks. */
+  /** Identifies this pod in its responses. */
   readonly pod: string;
   readonly version: string;
   readonly log: (line: string) => void;
@@ -17,15 +17,15 @@ export interface ServeOptions {
 export interface Served {
   readonly port: number;
   /**
-   * Says that it isn't ready, goes on serving while that gets about, then takes no more and finishes what is under way.
+   * Reports not ready, keeps serving while that propagates, then stops accepting and finishes requests in flight.
    *
-   * @param drainMs how long that takes to get about
+   * @param drainMs how long that takes to propagate
    */
   end(drainMs: number): Promise<void>;
 }
 
 const mostBodyBytes = 65_536;
-/** What is still under way after this time is cut off. */
+/** Requests still in flight after this time are cut off. */
 const finishMs = 2_000;
 
 /** Serves a service over HTTP, with `/healthz` beside it. */
@@ -36,7 +36,7 @@ export async function serve(service: Service, { host, port, pod, version, log }:
     const body = await bodyOf(incoming);
     if (body === undefined) return refused(413, `a body has at most ${mostBodyBytes} bytes`);
     const { method = 'GET', url: path = '/', headers } = incoming;
-    if (path === '/healthz') return draining ? refused(503, 'it ends') : { status: 200, body: { ready: true } };
+    if (path === '/healthz') return draining ? refused(503, 'shutting down') : { status: 200, body: { ready: true } };
     const segments = segmentsOf(path);
     if (!segments) return refused(400, `the path ${path} can't be read`);
     try {
@@ -60,7 +60,7 @@ export async function serve(service: Service, { host, port, pod, version, log }:
     response.end(bytes);
   }
 
-  // Longer than linkerd keeps a connection that waits: who closes first must not be the one who is sent something.
+  // Longer than linkerd's idle timeout: the side that closes first must not be the one that receives requests.
   const server = createServer({ keepAliveTimeout: 120_000 }, (incoming, response) => {
     answerTo(incoming).then(
       (answer) => send(response, answer),

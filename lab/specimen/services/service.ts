@@ -24,7 +24,7 @@ export interface Answer {
 /** What a service does with a request. */
 export type Service = (asked: Asked) => Answer | Promise<Answer>;
 
-/** What a service finds around it. */
+/** A service's environment. */
 export interface Surroundings {
   /** The other services. */
   readonly mesh: Mesh;
@@ -34,7 +34,7 @@ export interface Surroundings {
 }
 
 export interface EventSurroundings {
-  /** Does something with the bus as soon as a broker has answered; who calls it doesn't wait. */
+  /** Does something with the bus as soon as a broker has answered; the caller doesn't wait. */
   use(work: (bus: EventBus) => Promise<void>): void;
   readonly wrong: ReadonlySet<Wrong>;
   readonly log: (line: string) => void;

@@ -22,7 +22,7 @@ export function shiftsIn(text: string): Shift[] {
 /**
  * The name under which a request for a service is sent.
  *
- * @param chance from 0 up to, but without, 1
+ * @param chance from 0 up to, but excluding, 1
  */
 export function shifted(service: string, shifts: readonly Shift[], chance: number): string {
   let above = 0;

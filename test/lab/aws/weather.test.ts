@@ -99,7 +99,7 @@ describe('a sabotage with a number', () => {
     ['right-denied', /the sabotage "right-denied" needs rights as IAM writes them, .*, as in right-denied:iam:PassRole,kms:CreateGrant/],
     ['right-denied:PassRole', /needs rights as IAM writes them/],
     ['no-volume:3', /the sabotage no-volume takes no number/],
-    ['no-luck:3', /there is no sabotage "no-luck:3"; there are no-replacement, /],
+    ['no-luck:3', /there is no sabotage "no-luck:3"; choose one of no-replacement, /],
   ];
   for (const [text, says] of refused) {
     it(`is refused as ${text}`, () => assert.throws(() => readSabotage(text), says));

@@ -299,7 +299,7 @@ describe('the lab’s linkerd', function () {
       const lines: string[] = [];
       await mesh.start({ podName: 'linkerd-1', log: (line) => lines.push(line) });
       mesh.api.put(own({ [delayAnnotations.delay]: '{"ms":"long"}' }));
-      await until('it is told', () => lines.some((line) => line.includes(`can't read what delay is asked for: {"ms":"long"}`)));
+      await until('it is told', () => lines.some((line) => line.includes(`can't parse the requested delay: {"ms":"long"}`)));
       assert.equal(says(), undefined);
     });
   });

@@ -130,7 +130,7 @@ describe('the environment file of a lab with the specimen', () => {
       assert.deepEqual(refusals('payments:80', 'payments.bank:80', 'api-gateway:80', '10.200.1.40:4140'), []);
       assert.equal(refusals('example.com:80').length, 1);
       assert.equal(environment.kubernetes?.namespaces, undefined, 'drills may touch every namespace');
-      assert.match(readFileSync(join(folder, 'lab.yaml'), 'utf8'), /^#[^\n]* writes this file again each time: to change something, copy it, and give the copy with --env\.\n/);
+      assert.match(readFileSync(join(folder, 'lab.yaml'), 'utf8'), /^#[^\n]* overwrites this file each time: to change something, copy it, and pass the copy with --env\.\n/);
     } finally {
       rmSync(folder, { recursive: true });
     }

@@ -112,7 +112,7 @@ describe('the sabotage of the specimen', () => {
     const lab = (parts: { kubernetes: boolean; specimen: boolean }): Lab =>
       ({ config: { name: 'lab', kubeAssets: null, ...parts }, sabotage, kubernetes: { specimenSabotage: parts.specimen ? following : undefined } }) as unknown as Lab;
     const ask = async (where: Lab, name: string): Promise<unknown> => labRoutes(where, { stay: () => {}, end: () => {} }).routes['/sabotage']!(new URLSearchParams({ name, on: 'true' }));
-    await assert.rejects(ask(lab({ kubernetes: true, specimen: false }), 'mesh-no-retries'), /one of the specimen, and lab lab has none; start it with --specimen/);
+    await assert.rejects(ask(lab({ kubernetes: true, specimen: false }), 'mesh-no-retries'), /needs the specimen, and lab lab has none; start it with --specimen/);
     await assert.rejects(ask(lab({ kubernetes: false, specimen: false }), 'mesh-no-retries'), /start it with --kubernetes/);
     await ask(lab({ kubernetes: true, specimen: true }), 'gateway-single-replica');
     assert.equal(await gateways(), 1);

@@ -2,7 +2,7 @@ import { pause } from '../pause.ts';
 import { runExec } from '../runtime/exec-process.ts';
 import type { ContainerParts, Run } from './host.ts';
 
-/** Asks the process that runs to end, and ends it when its time is over. */
+/** Asks the running process to exit, and kills it when the grace period is over. */
 export async function endRun(parts: ContainerParts, graceSeconds: number): Promise<void> {
   const run = parts.current();
   if (!run) return;
@@ -12,7 +12,7 @@ export async function endRun(parts: ContainerParts, graceSeconds: number): Promi
   const within = (ms: number): Promise<boolean> => Promise.race([over, pause(Math.max(ms, 0)).then(() => false)]);
   await preStop(parts, run, graceSeconds * 1000);
   process.signal('SIGTERM');
-  // Who spent all of the grace on its hook gets two seconds more, as from the real one.
+  // A container that spent its whole grace period on its hook gets two more seconds, as with the real kubelet.
   if (!(await within(Math.max(deadlineMs - performance.now(), graceSeconds > 0 ? 2_000 : 0)))) {
     process.kill();
     await process.ended;

@@ -6,7 +6,7 @@ import type { Mount } from '../runtime/root-folder.ts';
 import type { ContainerSpec } from '../spec.ts';
 import type { ContainerView } from './view.ts';
 
-/** What is needed to run a program in a container that runs. */
+/** What is needed to run a program in a running container. */
 export interface Inside {
   readonly first: number;
   /** Files of its control groups by which a program joins them. */
@@ -30,7 +30,7 @@ export interface ContainerHost {
   readonly hostname: string;
   readonly hosts: string;
   readonly restartPolicy: string;
-  /** What the API knew of the container before this kubelet's time. */
+  /** What the API knew of the container before this kubelet started. */
   before(container: string): ContainerStatus | undefined;
   environment(container: ContainerSpec): Promise<Record<string, string>>;
   mounts(container: ContainerSpec): Mount[];
@@ -38,22 +38,22 @@ export interface ContainerHost {
   changed(): void;
 }
 
-/** A run of a container that goes on. */
+/** A container's current run. */
 export interface Run {
   readonly process: ContainerProcess;
   readonly inside: Omit<Inside, 'first'>;
-  /** What holds it to its limits, if anything does. */
+  /** What enforces its limits, if anything does. */
   readonly cgroup: Cgroup | undefined;
 }
 
-/** One container as the parts see it that take care of it. */
+/** One container, as seen by the parts that manage it. */
 export interface ContainerParts {
   readonly spec: ContainerSpec;
   readonly host: ContainerHost;
   readonly view: ContainerView;
   /** Aborted when the container is to end for good. */
   readonly ending: AbortSignal;
-  /** The run that goes on. */
+  /** The current run. */
   current(): Run | undefined;
   tell(type: 'Normal' | 'Warning', reason: string, message: string): void;
   /** Changes the view, and tells the pod. */

@@ -3,7 +3,7 @@ import { pause } from '../pause.ts';
 import type { ContainerParts } from './host.ts';
 import { shownEndedMs } from './view.ts';
 
-/** Waits, ever longer, for an image that doesn't come. Undefined when the container was stopped meanwhile. */
+/** Waits, with growing back-off, for an image that can't be pulled. Undefined when the container was stopped meanwhile. */
 export async function awaitImage({ spec, host, ending, tell, show }: ContainerParts): Promise<Image | undefined> {
   const reference = spec.image ?? '';
   const { timing } = host.context;

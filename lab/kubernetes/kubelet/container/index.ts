@@ -26,18 +26,18 @@ export interface RunningContainer {
   readonly view: ContainerView;
   /** Resolves when it has ended for good: its pod won't start it again, or it was stopped. */
   readonly ended: Promise<void>;
-  /** Ends it, within the grace by itself. */
+  /** Stops it, giving it the grace period to exit by itself. */
   stop(graceSeconds: number): Promise<void>;
   /** Why it can't be given other resources while it runs; undefined when it can. */
   obstacleTo(resources: ResourceRequirements): string | undefined;
-  /** Gives it other resources: the run that goes on, where it has one, or else the next. @throws what the kernel says against it */
+  /** Changes its resources: for the current run if there is one, or else for the next. @throws the kernel's error */
   resize(resources: ResourceRequirements): void;
   /** What is needed to run a program in it; undefined while it doesn't run. */
   inside(): Inside | undefined;
   log(previous: boolean): ContainerLog | undefined;
 }
 
-/** After a run of this length the back-off begins anew. */
+/** After a run of this length the back-off is reset. */
 const goodRunMs = 600_000;
 
 export function startContainer(given: ContainerSpec, host: ContainerHost): RunningContainer {

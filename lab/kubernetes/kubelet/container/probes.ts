@@ -6,9 +6,9 @@ import type { ContainerParts, Run } from './host.ts';
 const slowStartMs = 30_000;
 
 /**
- * Asks a container that has just started whether it is ready, alive, and done with starting, as its spec says, until stopped.
+ * Runs the readiness, liveness and startup probes of a container that has just started, as its spec says, until stopped.
  *
- * @param end asks the run to end, within a grace in seconds
+ * @param end asks the run to end, within a grace period in seconds
  */
 export function startProbers(parts: ContainerParts, { inside }: Run, end: (graceSeconds: number) => Promise<void>): { stop(): void }[] {
   const { spec, host, view, current, tell, show } = parts;
@@ -44,7 +44,7 @@ export function startProbers(parts: ContainerParts, { inside }: Run, end: (grace
   begin('Startup', startupProbe, (good) => {
     if (!good) return mustRestart('Startup');
     if (readinessProbe === undefined) passes = true;
-    // Asked no more once it has succeeded.
+    // Not run again once it has succeeded.
     probers[0]?.stop();
     show({ started: true });
     settle();

@@ -11,7 +11,7 @@ export function isChanged(spec: ContainerSpec, next: ResourceRequirements): bool
   return changed(spec, next, 'limits').length > 0 || changed(spec, next, 'requests').length > 0;
 }
 
-/** Whether its resizePolicy says that what changes needs another run. */
+/** Whether its resizePolicy says that this change needs a restart. */
 export function restartsFor(spec: ContainerSpec, next: ResourceRequirements): boolean {
   const all = [...changed(spec, next, 'limits'), ...changed(spec, next, 'requests')];
   return (spec.resizePolicy ?? []).some(({ resourceName, restartPolicy }) => restartPolicy === 'RestartContainer' && all.some((name) => name === resourceName));
@@ -20,7 +20,7 @@ export function restartsFor(spec: ContainerSpec, next: ResourceRequirements): bo
 /**
  * Why the limits of a run can't be changed, undefined when they can.
  *
- * @param cgroup what holds the run to its limits
+ * @param cgroup what enforces the run's limits
  */
 export function obstacleToResize(spec: ContainerSpec, next: ResourceRequirements, cgroup: Cgroup | undefined): string | undefined {
   if (restartsFor(spec, next)) return undefined;

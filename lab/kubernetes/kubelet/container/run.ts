@@ -35,7 +35,7 @@ export async function startRun({ spec, host, view, tell }: ContainerParts, from:
   }
 }
 
-/** How the status calls the end of a run. A container whose process was killed for want of memory is told so, whatever its code. */
+/** The reason that the status gives for the end of a run. An OOM kill is reported as such, whatever the exit code. */
 export function reasonOf(code: number, cgroup: Cgroup | undefined): string {
   if ((cgroup?.oomKills() ?? 0) > 0) return 'OOMKilled';
   return code === 0 ? 'Completed' : 'Error';

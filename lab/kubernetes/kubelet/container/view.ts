@@ -1,6 +1,6 @@
 import type { ContainerState, ContainerStatus, ResourceRequirements } from '../../objects.ts';
 
-/** What a status tells of a container. */
+/** What a status says about a container. */
 export interface ContainerView {
   state: ContainerState;
   lastState: ContainerState;
@@ -9,7 +9,7 @@ export interface ContainerView {
   restartCount: number;
   imageId: string;
   containerId: string | undefined;
-  /** What its newest run is held to; undefined before the first. */
+  /** The resources of its newest run; undefined before the first. */
   resources: ResourceRequirements | undefined;
 }
 

@@ -12,26 +12,26 @@ export interface Limits {
 
 /** The control groups of one run. */
 export interface Cgroup {
-  /** Who writes `0` into each of these files is in it, with all that it starts. */
+  /** A process that writes `0` to each of these files joins it, along with all its children. */
   readonly joins: readonly string[];
-  /** Whether this limit is held. */
+  /** Whether this limit is enforced. */
   holds(limit: keyof Limits): boolean;
-  /** Holds the run to other limits from now on: those that it is held to. @throws what the kernel says against it */
+  /** Changes the limits that are enforced for the run. @throws the kernel's error */
   change(limits: Limits): void;
   /** How many of its processes the kernel has killed because there was too little memory. */
   oomKills(): number;
-  /** To be called when the run has ended. What ran in it from outside may need a moment more: then it goes a little later. */
+  /** To be called when the run has ended. Processes started from outside may need a moment more: then it is removed a little later. */
   remove(): void;
 }
 
 /** One control group, as a version of the kernel's interface has it. */
 interface Group {
   readonly path: string;
-  /** By the files that they are written to, in this order. One that a kernel doesn't have is left out where it is optional. */
+  /** By the files that they are written to, in this order. An optional one is skipped if the kernel doesn't have it. */
   readonly settings: readonly { file: string; value: string; optional?: boolean }[];
   /** Where the kernel counts its kills. */
   readonly counter: string | undefined;
-  /** For version 2: what the groups above have to hand down. */
+  /** For version 2: the controllers that its ancestors must delegate. */
   readonly controllers: readonly string[];
   readonly tree: string;
 }
@@ -42,7 +42,7 @@ const leastQuotaUs = 1_000;
 
 const againMs = 2_000;
 
-/** How the files begin by which a limit is held, in both versions. */
+/** The prefix of the files that enforce a limit, in both versions. */
 const prefixes: Readonly<Record<keyof Limits, string>> = { memoryBytes: 'memory.', cpus: 'cpu.' };
 
 /** The limits that a container's spec sets; undefined when it sets none. */
@@ -53,10 +53,10 @@ export function limitsOf(limits: Readonly<Record<string, string>> = {}): Limits 
 }
 
 /**
- * Makes the control groups that hold a container to its limits: each limit as far as this system allows it.
+ * Makes the control groups that enforce a container's limits: each limit as far as this system allows it.
  *
  * @param name below each tree
- * @returns the group, undefined when no limit can be held, and why those that can't be can't
+ * @returns the group, undefined when no limit can be enforced, and the reason for each limit that can't
  */
 export function makeCgroup(trees: CgroupTrees, name: string, limits: Limits): { cgroup: Cgroup | undefined; obstacles: string[] } {
   const made: Group[] = [];
@@ -94,7 +94,7 @@ function groupsFor({ memory, cpu, unified }: CgroupTrees, name: string, { memory
   const second: Group['settings'][number][] = [];
   const controllers: string[] = [];
   if (memoryBytes !== undefined && memory !== undefined) {
-    // Without the second one it would go on in swap, where there is any.
+    // Without the second one it would continue in swap, if there is any.
     const settings = [
       { file: 'memory.limit_in_bytes', value: String(memoryBytes) },
       { file: 'memory.memsw.limit_in_bytes', value: String(memoryBytes), optional: true },
@@ -103,7 +103,7 @@ function groupsFor({ memory, cpu, unified }: CgroupTrees, name: string, { memory
   } else if (memoryBytes !== undefined && unified !== undefined) {
     controllers.push('memory');
     second.push({ file: 'memory.max', value: String(memoryBytes) }, { file: 'memory.swap.max', value: '0', optional: true });
-    // As kubelets have it: a container dies as a whole.
+    // As with real kubelets: a container is OOM-killed as a whole.
     second.push({ file: 'memory.oom.group', value: '1', optional: true });
   } else if (memoryBytes !== undefined) obstacles.push('no control groups for memory are mounted');
   if (cpus !== undefined && cpu !== undefined) {
@@ -132,13 +132,13 @@ function write(path: string, settings: Group['settings']): void {
   for (const { file, value } of rises(path, present) ? present.toReversed() : present) writeFileSync(join(path, file), value);
 }
 
-/** In version 1 memory may never be above memory and swap, so that goes first when both rise. */
+/** In version 1 memory may never be above memory plus swap, so the latter is set first when both rise. */
 function rises(path: string, [first]: Group['settings']): boolean {
   if (first?.file !== 'memory.limit_in_bytes' || !existsSync(join(path, first.file))) return false;
   return Number(readFileSync(join(path, first.file), 'utf8')) < Number(first.value);
 }
 
-/** A group of version 2 has only the controllers that all those above it hand down. */
+/** A version 2 group only has the controllers that all its ancestors delegate. */
 function handDown(tree: string, to: string, controllers: readonly string[]): void {
   const steps = relative(tree, to).split('/').filter((step) => step !== '');
   for (let depth = 0; depth <= steps.length; depth++) {

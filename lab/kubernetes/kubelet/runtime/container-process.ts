@@ -9,7 +9,7 @@ export interface ProcessSpec {
   readonly root: Root;
   /** The file of the pod's network namespace; undefined for the node's own. */
   readonly network: string | undefined;
-  /** It sees the node's processes, and has its numbers among them. */
+  /** It shares the node's PID namespace. */
   readonly isAmongNodes: boolean;
   /** The file of the PID namespace that it shares with the pod's other containers; undefined: it has its own. */
   readonly processes: string | undefined;
@@ -23,7 +23,7 @@ export interface ProcessSpec {
 }
 
 export interface Exit {
-  /** As a shell tells it: 128 and the signal's number for a process that a signal ended. */
+  /** As a shell reports it: 128 plus the signal's number for a process killed by a signal. */
   readonly code: number;
 }
 
@@ -31,9 +31,9 @@ export interface Exit {
 export interface ContainerProcess {
   /** Resolves when nothing of it runs any more. */
   readonly ended: Promise<Exit>;
-  /** The number of its first process on this node; undefined when it has just ended. */
+  /** The id of its first process on this node; undefined when it has just ended. */
   first(): number | undefined;
-  /** To the first process. One that has no handler for it doesn't get it: the kernel keeps process 1 from that. */
+  /** To the first process. One that has no handler for it doesn't get it: the kernel shields process 1. */
   signal(name: NodeJS.Signals): void;
   kill(): void;
 }
@@ -58,8 +58,8 @@ exec chroot "$root" env -C "$folder" "$@"
 `;
 
 /**
- * Waits for the first process of the new PID namespace, and ends with its code. `unshare --fork` would do so too, but takes a
- * child that SIGKILL ended for a failure of its own, and says so where the container's output goes. So would a shell, too.
+ * Waits for the first process of the new PID namespace, and exits with its code. `unshare --fork` would do so too, but takes a
+ * child killed by SIGKILL for its own failure, and reports that in the container's output. So would a shell.
  */
 const watcher = 'exec 4>&2 2> /dev/null; (exec 2>&4 4>&-; exec "$@"); exit $?';
 
@@ -73,10 +73,10 @@ export async function startProcess(spec: ProcessSpec): Promise<ContainerProcess>
   const isShared = processes !== undefined;
   const enter = [...(network === undefined ? [] : [`--net=${network}`]), ...(isShared ? [`--pid=${processes}`] : [])];
   const own = ['--mount', ...(isAmongNodes || isShared ? [] : ['--pid']), '--ipc', ...(network === undefined ? [] : ['--uts'])];
-  // The kubelet's death is its containers' death: what nobody looks after must not serve.
+  // The containers die with the kubelet: nothing unsupervised may keep serving.
   const [program, ...args] = [
     ...[programPath('setpriv'), '--pdeathsig', 'KILL'],
-    // Into other processes nsenter goes by a child, which has to be told again when to end.
+    // nsenter forks to enter a PID namespace, and its child needs the parent-death signal set again.
     ...(enter.length === 0 ? [] : [programPath('nsenter'), ...enter, '--', ...(isShared ? [programPath('setpriv'), '--pdeathsig', 'KILL'] : [])]),
     ...[programPath('unshare'), ...own, '--', programPath('sh'), '-c', watcher, 'sh'],
     ...[programPath('setpriv'), '--pdeathsig', 'KILL', programPath('sh'), '-c', script, 'sh', network === undefined ? '' : hostname, spec.root.mountTable, spec.joins.join(' '), spec.root.path, spec.workingDir, ...spec.argv],
@@ -113,9 +113,9 @@ export async function startProcess(spec: ProcessSpec): Promise<ContainerProcess>
       if (pid !== undefined) send(pid, name);
     },
     kill() {
-      // The first process, so that the kernel takes all the others with it before it is said to have ended.
+      // The first process, so that the kernel takes all the others with it before its exit is reported.
       const pid = first();
-      // Among processes that others share it is no first one to the kernel.
+      // In a shared PID namespace it isn't process 1 to the kernel.
       if (pid !== undefined) for (const each of [...(isShared ? familyOf(pid).map((one) => one.pid) : []), pid]) kill(each);
       else child.kill('SIGKILL');
     },

@@ -14,7 +14,7 @@ export interface ExecSpec {
   readonly tty: boolean;
 }
 
-/** Starts a program in a container that runs: in its namespaces and its root. It ends with the kubelet. */
+/** Starts a program in a running container: in its namespaces and its root. It ends with the kubelet. */
 export function startExec({ first, joins, argv, env, workingDir, tty }: ExecSpec): ChildProcess {
   const inside = [programPath('env'), '-C', workingDir, ...argv];
   // `script` gives it a terminal; its own record of the session goes nowhere.
@@ -29,7 +29,7 @@ export function startExec({ first, joins, argv, env, workingDir, tty }: ExecSpec
 
 const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 
-/** Runs a program in a container to its end, or until its time is over: then its code is -1. */
+/** Runs a program in a container until it exits or times out: then its code is -1. */
 export async function runExec(spec: ExecSpec, timeoutMs: number): Promise<{ code: number; output: string }> {
   const child = startExec(spec);
   child.stdin?.on('error', () => {}).end();

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { ip, ipHereAndIn } from '../../../world/commands.ts';
 import { systemCode } from '../../../errors.ts';
 
-/** The network of one pod: a namespace with one card, which leads to the node. */
+/** The network of one pod: a namespace with one interface, which leads to the node. */
 export interface PodNetwork {
   readonly address: string;
   /** The file that is the namespace; it keeps it alive when nothing runs in it. */
@@ -17,7 +17,7 @@ const folder = '/run/netns';
 /** What a pod takes for its router: the node's end of its cable, as with AWS's network plugin. */
 const gateway = '169.254.1.1';
 
-/** The node forwards between its pods and its own card. */
+/** The node forwards between its pods and its own interface. */
 export function prepareNode(): void {
   writeFileSync('/proc/sys/net/ipv4/ip_forward', '1');
   for (const scope of ['all', 'default']) writeFileSync(`/proc/sys/net/ipv4/conf/${scope}/send_redirects`, '0');
@@ -40,7 +40,7 @@ export async function createPodNetwork(uid: string, address: string): Promise<Po
     'link set eth0 up',
     `route add ${gateway} dev eth0 scope link`,
     `route add default via ${gateway}`,
-    // Nobody has the gateway's address: it is known without being asked for.
+    // Nobody has the gateway's address, so it needs a static neighbour entry.
     `neigh add ${gateway} lladdr ${nodeMac} dev eth0 nud permanent`,
   ];
   await ipHereAndIn(name, here, inside);
@@ -66,7 +66,7 @@ const namespaceOf = (uid: string): string => `pod-${uid}`;
 /** Names of network devices have at most 15 characters. */
 const deviceOf = (uid: string): string => `eni${createHash('sha256').update(uid).digest('hex').slice(0, 11)}`;
 
-/** Locally administered, and not a group's. */
+/** Locally administered, and not multicast. */
 const newMac = (): string => ['02', ...[...randomBytes(5)].map((byte) => byte.toString(16).padStart(2, '0'))].join(':');
 
 /** The names of network namespaces that pods have left, by the pods' uids. */

@@ -9,7 +9,7 @@ export interface PodProcesses {
   end(): void;
 }
 
-/** What stands for the pod: the first process, which collects those that have ended. */
+/** What stands for the pod: the first process, which reaps the others. */
 const pauseProgram = 'echo started; while :; do sleep 1000 & wait "$!"; done';
 
 export async function createPodProcesses(): Promise<PodProcesses> {

@@ -37,7 +37,7 @@ export function renderPorts(ports: readonly HostPort[]): string {
   const to = ({ nodeAddress, protocol, hostPort, podAddress, containerPort }: HostPort): string =>
     `    ip daddr ${nodeAddress} ${protocol} dport ${hostPort} dnat to ${podAddress}:${containerPort}\n`;
   const rules = ports.map(to).join('');
-  // A pod that calls its own node's port must hear the answer from there, not from itself.
+  // A pod that calls its own node's port must get the answer from there, not from itself.
   const hairpins = ports.map(({ podAddress }) => `    ct status dnat ip saddr ${podAddress} ip daddr ${podAddress} masquerade\n`).join('');
   return `table ip portmap
 delete table ip portmap

@@ -22,7 +22,7 @@ export function isExecutable(path: string): boolean {
     accessSync(path, constants.X_OK);
     return true;
   } catch {
-    // Not there, or not to be run: for whoever asks that is the same.
+    // Missing or not executable: the same to the caller.
     return false;
   }
 }

@@ -36,7 +36,7 @@ const deviceLinks = { fd: '/proc/self/fd', stdin: '/proc/self/fd/0', stdout: '/p
 const copiedSettings = ['passwd', 'group', 'nsswitch.conf', 'resolv.conf'];
 
 /**
- * Makes the root of a container: empty but for the programs of the host, which it can't change, and folders of its own.
+ * Makes the root of a container: empty except for the programs of the host, which it can't change, and folders of its own.
  *
  * @throws when a mount has no place, such as below a folder of the host's
  */
@@ -76,14 +76,14 @@ export function makeRoot({ folder, hosts, hostname, files, mounts }: RootSpec): 
   return { path: root, mountTable };
 }
 
-/** Makes the place of a mount, of the kind that its source is. */
+/** Creates a mount point of the same kind as its source. */
 function place({ source, target, readOnly }: Mount, root: string): string {
   // The path may lead through a link of the root's own, such as /var/run, which mustn't lead out of it.
   const path = join(root, target.replace(/^\/var\/run\//, '/run/'));
   if (statSync(source).isDirectory()) mkdirSync(path, { recursive: true });
   else {
     mkdirSync(dirname(path), { recursive: true });
-    // Seen through the mount are the rights of what is mounted; before it, a program is looked for.
+    // Once mounted, the source's permissions apply; but the program is looked up before that.
     writeFileSync(path, '', { mode: 0o755 });
   }
   // With what is mounted below it, as containerd does.

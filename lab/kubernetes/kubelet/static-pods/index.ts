@@ -1,6 +1,6 @@
 /**
  * Static pods: those that a kubelet runs because a file on its machine says so. They need no API. Once there is one, each has
- * a picture in it, its mirror pod.
+ * a mirror pod in it.
  */
 import { keyOf } from '../../client/index.ts';
 import type { Pod } from '../../objects.ts';
@@ -31,7 +31,7 @@ export function startStaticPods({ context, workers, changed }: StaticPodOptions)
   let wanted = new Map<string, Pod>();
   const running = new Map<string, PodWorker>();
 
-  /** A pod whose manifest has changed is another one, which starts when the one before has ended. */
+  /** A pod whose manifest has changed is a new pod, which starts when the old one has ended. */
   function adjust(): void {
     for (const [key, worker] of running) {
       if (wanted.get(key)?.metadata.uid !== worker.pod.metadata.uid) worker.terminate(graceOf(worker.pod));

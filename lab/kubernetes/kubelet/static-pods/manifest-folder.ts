@@ -18,13 +18,13 @@ export interface FolderOptions {
 const lookEveryMs = 500;
 
 interface Known {
-  /** Tells one state of a file from the next. */
+  /** Distinguishes one version of a file from the next. */
   readonly stamp: string;
   /** Undefined when no pod can be made of it. */
   readonly pod: Pod | undefined;
 }
 
-/** Makes the folder of manifests and follows it, until the signal comes. A file that can't be read as a pod is told of once. */
+/** Makes the folder of manifests and follows it, until the signal comes. A file that can't be read as a pod is reported once. */
 export async function followManifests({ folder, node, changed, signal, log }: FolderOptions): Promise<void> {
   mkdirSync(folder, { recursive: true });
   let known = new Map<string, Known>();
@@ -44,7 +44,7 @@ export async function followManifests({ folder, node, changed, signal, log }: Fo
 const podsOf = (known: ReadonlyMap<string, Known>): Pod[] => [...known.values()].flatMap(({ pod }) => pod ?? []);
 const uidsOf = (known: ReadonlyMap<string, Known>): string => podsOf(known).map(({ metadata }) => metadata.uid).join();
 
-/** By their paths; hidden files are those that an editor, or a `cp` that goes on, hasn't finished. */
+/** By their paths; hidden files are those that an editor, or a running `cp`, hasn't finished. */
 function filesIn(folder: string): [path: string, stamp: string][] {
   let names: string[];
   try {

@@ -3,7 +3,7 @@ import type { Pod } from '../../objects.ts';
 import { marks } from '../../static-pod-marks.ts';
 import { containersOf, initContainersOf, volumesOf } from '../spec.ts';
 
-/** A manifest that no pod can be made of. */
+/** A manifest that doesn't describe a valid pod. */
 export class ManifestError extends Error {
   override readonly name = 'ManifestError';
 }
@@ -14,7 +14,7 @@ export class ManifestError extends Error {
  * @param manifest what was read from the file
  * @param path of the file: the same manifest in two files is two pods
  * @param seenAt RFC 3339
- * @throws ManifestError when it is no pod, or one that needs the API
+ * @throws ManifestError when it is not a pod, or one that needs the API
  */
 export function staticPod(manifest: unknown, { path, node, seenAt }: { path: string; node: string; seenAt: string }): Pod {
   const given = checked(manifest);
@@ -31,7 +31,7 @@ export function staticPod(manifest: unknown, { path, node, seenAt }: { path: str
       uid,
       annotations: { ...metadata.annotations, [marks.hash]: uid, [marks.seen]: seenAt, [marks.source]: 'file' },
     },
-    // Whatever befalls the node, nobody but its kubelet ends it.
+    // Whatever happens to the node, only its kubelet ends it.
     spec: { ...spec, nodeName: node, tolerations: [...tolerations, { operator: 'Exists', effect: 'NoExecute' }] },
     status: { phase: 'Pending' },
   };

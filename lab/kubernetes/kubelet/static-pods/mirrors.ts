@@ -2,9 +2,9 @@ import { createWorkQueue, isConflict, isNotFound, nodes, pods, type Client } fro
 import type { Draft, Pod } from '../../objects.ts';
 import { isMirror, marks } from '../../static-pod-marks.ts';
 
-/** Keeps a picture of each static pod in the API, so that others can see it. */
+/** Keeps a mirror of each static pod in the API, so that others can see it. */
 export interface Mirrors {
-  /** Something about the static pod of this key, or about its picture, has changed. */
+  /** Something about the static pod of this key, or about its mirror, has changed. */
   look(key: string): void;
 }
 
@@ -18,10 +18,10 @@ export interface MirrorOptions {
   readonly log: (line: string) => void;
 }
 
-/** Whether the API's pod is the picture of this very static pod. */
+/** Whether the API's pod is the mirror of this exact static pod. */
 export const isMirrorOf = (mirror: Pod, pod: Pod): boolean => mirror.metadata.annotations?.[marks.mirror] === pod.metadata.annotations?.[marks.hash];
 
-/** The picture of a static pod, as its kubelet makes it in the API; it goes with its Node. */
+/** The mirror of a static pod, as its kubelet creates it in the API; it is deleted with its Node. */
 export function mirrorOf(pod: Pod, node: { name: string; uid: string }): Draft<Pod> {
   const { uid: _, ...metadata } = pod.metadata;
   return {
@@ -34,7 +34,7 @@ export function mirrorOf(pod: Pod, node: { name: string; uid: string }): Draft<P
   };
 }
 
-/** Makes and removes mirror pods; what fails is tried again. @returns what has to be told of every change */
+/** Makes and removes mirror pods; what fails is retried. @returns the function to call on every change */
 export function keepMirrors({ client, node, running, stored, log }: MirrorOptions): Mirrors {
   async function remove({ metadata: { name, namespace, uid } }: Pod): Promise<void> {
     try {
@@ -47,11 +47,11 @@ export function keepMirrors({ client, node, running, stored, log }: MirrorOption
   async function work(key: string): Promise<void> {
     const pod = running(key);
     const mirror = stored(key);
-    // One that is no mirror has the name: the static pod runs on without a picture until that is gone.
+    // A regular pod has the name: the static pod runs without a mirror until that one is gone.
     if (mirror && !isMirror(mirror)) return;
     const isGood = pod !== undefined && mirror !== undefined && mirror.metadata.deletionTimestamp === undefined && isMirrorOf(mirror, pod);
     if (isGood) return;
-    // Who deleted it has deleted a picture; the watch brings its end, and then it is made anew.
+    // Only the mirror was deleted; the watch reports its removal, and then it is recreated.
     if (mirror) return remove(mirror);
     if (!pod) return;
     const { metadata } = await client.get(nodes, { name: node });
