@@ -32,7 +32,7 @@ export interface SweepOptions {
  */
 export async function sweepCommand({ json = false, ...options }: SweepOptions): Promise<number> {
   const chosen = await chooseEnvironment(options);
-  if (!chosen) throw new ExpectedError('say which platform to sweep, with --env or --lab');
+  if (!chosen) throw new ExpectedError('specify the platform to sweep with --env or --lab');
   const { environment, file } = chosen;
   stepInside(environment, file);
 

@@ -32,7 +32,7 @@ describe('the programs of the specimen’s images', function () {
   it('a service ends by itself when its pod is told to: not ready first, then gone', async () => {
     const port = (await deadAddress()).split(':')[1]!;
     const { child, ended, says } = start('services', ['accounts'], { PORT: port, POD_NAME: 'accounts-1', http_proxy: '127.0.0.1:4140' });
-    while (!says().includes('listens')) await Promise.race([once(child.stdout, 'data'), ended.then(({ said }) => assert.fail(said))]);
+    while (!says().includes('is listening')) await Promise.race([once(child.stdout, 'data'), ended.then(({ said }) => assert.fail(said))]);
     assert.equal((await fetch(`http://127.0.0.1:${port}/accounts/acc_1`)).headers.get('x-served-by'), 'accounts-1');
     child.kill('SIGTERM');
     while (!says().includes('SIGTERM')) await once(child.stdout, 'data');

@@ -87,7 +87,7 @@ describe('firedrill status and gameday schedule, by the command line', function 
     it(`writes the schedule for ${target}, and touches nothing else`, async () => {
       files('30 10 * * tue');
       const emit = (...more: string[]) => startFiredrill(['gameday', 'schedule', 'gameday.yaml', '--emit', target, ...more], { cwd: folder }).ended;
-      if (from[0]) assert.match((await emit()).stderr, new RegExp(`^say .* ${from[0]} `), 'firedrill has no public name to fetch it by');
+      if (from[0]) assert.match((await emit()).stderr, new RegExp(`^specify .* ${from[0]} `), 'firedrill has no public name to fetch it by');
       const { stdout } = await emit(...from);
       assert.match(stdout, new RegExp(`^written to weekly-${target}; review it, then`));
     });

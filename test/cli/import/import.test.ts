@@ -63,7 +63,7 @@ describe('firedrill import', () => {
       assert.deepEqual(ec2('terminate_instances', { az: zone, filters: [{ Name: 'tag:role', Values: ['web'] }] }), { kind: 'instance-terminate', how: 'shutdown', select: { zone, tags: { role: 'web' } } });
       assert.deepEqual(ec2('restart_instances', { instance_ids: ['i-1', 'i-2'], az: zone }), { kind: 'instance-reboot', select: { names: ['i-1', 'i-2'] } });
       assert.match(String(ec2('stop_instances', { filters: [{ Name: 'vpc-id', Values: ['vpc-1'] }] })), /can't be selected by vpc-id/);
-      assert.match(String(ec2('stop_instances', { az: '${zone}' })), /about \$\{zone\}, which has no value in this file/);
+      assert.match(String(ec2('stop_instances', { az: '${zone}' })), /uses \$\{zone\}, which has no value in this file/);
       assert.match(String(only(toolkit('chaosgce.actions', 'stop_instances', { az: zone }))), /no fault like stop_instances/);
     });
 
