@@ -1,6 +1,6 @@
 /**
  * How well outages are found and measured: an HTTP and a TCP service, each with outages whose true start and end are
- * known, asked every 20 ms and every 5 ms at the same time.
+ * known, probed every 20 ms and every 5 ms at the same time.
  */
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -25,7 +25,7 @@ const cadences = [
   { everyMs: 5, medianMs: 3, p99Ms: 8 },
 ];
 
-/** The machine's monotonic clock, on which the targets tell their outages. */
+/** The machine's monotonic clock, on which the targets report their outages. */
 const offsetMs = monotonicMs() - performance.now();
 const clock: Clock = {
   ...realClock,
@@ -60,10 +60,10 @@ async function watch(protocol: 'http' | 'tcp', seed: number): Promise<Target> {
   }
 }
 
-/** The next thing that a target tells; an error when it ends instead. */
+/** A target's next message; an error if it exits instead. */
 async function heard(child: ChildProcess): Promise<Told> {
   const gone = once(child, 'exit').then(([code]) => {
-    throw new Error(`the target ended with ${code}`);
+    throw new Error(`the target exited with ${code}`);
   });
   const [told] = (await Promise.race([once(child, 'message'), gone])) as [Told];
   return told;
@@ -78,7 +78,7 @@ function ask(stream: ProbeStream, everyMs: number): Series {
     clock,
     startAtMs: clock.now() + everyMs * Math.random(),
     record: (start, end, { value, why = '' }) => observations.push({ start, end, value, why }),
-    // What was missed shows in the questions' own times.
+    // What was missed shows in the requests' own timestamps.
     blind: () => {},
   });
   return { everyMs, observations, stop: () => running.stop() };
@@ -95,7 +95,7 @@ interface Score {
   readonly widths: number[];
 }
 
-/** Holds what was found against the truth, and prints where they differ. */
+/** Compares what was found with the truth, and prints where they differ. */
 function score(score: Score, name: string, target: Target, { everyMs, observations }: Series, p99Ms: number): void {
   const found = findOutages(observations, everyMs).outages;
   const claimed = new Set<Outage>();
@@ -113,7 +113,7 @@ function score(score: Score, name: string, target: Target, { everyMs, observatio
     const [one] = seen;
     if (seen.length !== 1 || !one?.end) continue;
     score.widths.push(one.length.max - one.length.min);
-    // Where the target's process was not let run next to its outage, the outage began earlier or ended later by that.
+    // If the target's process was stalled next to its outage, the outage began earlier or ended later by that much.
     const next = target.stalledSpans.filter(({ from, to }) => to > truth.from - 5 && from < truth.to + 5);
     const error = Math.abs(one.lengthMs - (truth.to - truth.from));
     if (next.length === 0) score.errors.push(error);
@@ -123,7 +123,7 @@ function score(score: Score, name: string, target: Target, { everyMs, observatio
     const length = { min: end.min - start.max, max: end.max - start.min };
     if (meets(one.start, start) && meets(one.end, end) && meets(one.length, length)) continue;
     score.outside++;
-    complain(name, 'outside of its bar', truth, seen);
+    complain(name, 'outside its error bar', truth, seen);
   }
   for (const one of found) {
     if (claimed.has(one)) continue;
@@ -154,7 +154,7 @@ function complain(name: string, what: string, truth: TrueOutage | undefined, see
   process.stdout.write(`  ${name}: ${what}: ${JSON.stringify({ truth, seen }, relative)}\n`);
 }
 
-if (!goFirst()) process.stdout.write('no right to a higher priority: other load on this machine is measured as well\n');
+if (!goFirst()) process.stdout.write('not allowed to raise the priority: other load on this machine is measured as well\n');
 const startedMs = performance.now();
 const [http, tcp] = await Promise.all([watch('http', 1), watch('tcp', 2)]);
 for (const [index, { everyMs, medianMs, p99Ms }] of cadences.entries()) {
@@ -163,11 +163,11 @@ for (const [index, { everyMs, medianMs, p99Ms }] of cadences.entries()) {
   score(total, `tcp every ${everyMs} ms`, tcp, tcp.series[index]!, p99Ms);
   const errors = total.errors.toSorted(ascending);
   process.stdout.write(`every ${everyMs} ms: ${total.outages} outages from 30 ms to 3 s, ${total.widths.length} found\n`);
-  if (total.stalledSpans > 0) process.stdout.write(`  found besides, where the machine did not let the target run: ${total.stalledSpans}\n`);
+  if (total.stalledSpans > 0) process.stdout.write(`  also found, where the machine stalled the target: ${total.stalledSpans}\n`);
   printFigures([
     { what: `missed of ${total.longEnough} longer than two intervals`, measured: total.missed, limit: 0, unit: '' },
     { what: 'invented', measured: total.invented, limit: 0, unit: '' },
-    { what: 'truth outside of the error bar', measured: total.outside, limit: 0, unit: '' },
+    { what: 'truth outside the error bar', measured: total.outside, limit: 0, unit: '' },
     { what: 'error of the length, median', measured: quantile(errors, 0.5) ?? Infinity, limit: medianMs, unit: 'ms' },
     { what: 'error of the length, p99', measured: quantile(errors, 0.99) ?? Infinity, limit: p99Ms, unit: 'ms' },
   ]);

@@ -1,7 +1,7 @@
 /**
  * How long `firedrill check` takes as a whole process, by the package, on histories that are searched for an order: those of a store
  * of ten keys, with one append lost and without, and a hundred logs of a register. Each answer is compared with what was done to the
- * history. Processor time is held against that of `node -e 0`, measured by turns, as other work on the machine makes little difference
+ * history. CPU time is compared with that of `node -e 0`, measured alternately, as other work on the machine makes little difference
  * to the two of them. The usual peer, porcupine, is written in Go and is not run here.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
@@ -25,7 +25,7 @@ interface Case {
   readonly status: number;
   /** What has to be in the answer. */
   readonly says: string;
-  /** How many times that of `node -e 0` its processor time may be. */
+  /** How many times that of `node -e 0` its CPU time may be. */
   readonly limit: number;
   readonly cpuMs: number[];
   readonly wallMs: number[];
@@ -40,7 +40,7 @@ function ofStore(clients: number, loses: boolean): Case {
   const path = join(folder, `store-${clients}-${loses}`);
   writeFileSync(path, text);
   const expected = loses ? { status: 1, says: `append of ${lost} ` } : { says: 'linearizable: 2000 operations' };
-  return measured(`store, 2,000 operations, ${clients} clients, ${loses ? 'an append lost' : 'all right'}`, () => [[main, 'check', path]], { ...expected, limit: 3 });
+  return measured(`store, 2,000 operations, ${clients} clients, ${loses ? 'an append lost' : 'nothing lost'}`, () => [[main, 'check', path]], { ...expected, limit: 3 });
 }
 
 function ofRegisters(): Case {
@@ -59,7 +59,7 @@ function run({ what, words, status, says, cpuMs, wallMs }: Case, round: number):
     const { status: ended, stdout, stderr } = spawnSync(process.execPath, ['--require', tellsCpu, ...each], { encoding: 'utf8' });
     wallMs.push(performance.now() - startMs);
     cpuMs.push(Number(stderr));
-    if (ended !== status || !stdout.includes(says)) throw new Error(`${what} ended with ${ended} and said ${stdout}${stderr}`);
+    if (ended !== status || !stdout.includes(says)) throw new Error(`${what} exited with ${ended} and printed ${stdout}${stderr}`);
   }
 }
 
@@ -75,7 +75,7 @@ try {
   // The first of each fills the cache of compiled code.
   for (const one of cases) run({ ...one, cpuMs: [], wallMs: [] }, 0);
   for (let round = 0; round < rounds; round += 1) for (const one of [bare, ...cases]) run(one, round);
-  for (const { what, cpuMs, wallMs } of [bare, ...cases]) process.stdout.write(`${what.padEnd(58)} ${median(cpuMs).toFixed(0).padStart(4)} ms of processor, ${median(wallMs).toFixed(0).padStart(4)} ms passed\n`);
+  for (const { what, cpuMs, wallMs } of [bare, ...cases]) process.stdout.write(`${what.padEnd(58)} ${median(cpuMs).toFixed(0).padStart(4)} ms CPU, ${median(wallMs).toFixed(0).padStart(4)} ms elapsed\n`);
   printFigures(cases.map(({ what, cpuMs, limit }) => ({ what, measured: median(cpuMs) / median(bare.cpuMs), limit, unit: 'times node -e 0' })));
 } finally {
   rmSync(folder, { recursive: true });

@@ -1,4 +1,4 @@
-/** How long the main drills take in a lab of their own, from the command to the report, and how often they ask AWS. */
+/** How long the main drills take in a lab of their own, from the command to the report, and how often they call AWS. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,7 +16,7 @@ for (const drill of drills) {
     const startMs = performance.now();
     const { status, stderr, stdout } = spawnSync(process.execPath, [main, 'run', drill, '--out', out], { encoding: 'utf8' });
     const tookMs = performance.now() - startMs;
-    if (status !== 0) throw new Error(`${drill} ended with ${status}\n${stdout}${stderr}`);
+    if (status !== 0) throw new Error(`${drill} exited with ${status}\n${stdout}${stderr}`);
     const run = readdirSync(out).at(-1);
     const report = JSON.parse(readFileSync(join(out, run!, 'report.json'), 'utf8')) as JudgedRun;
     print(report);

@@ -1,4 +1,4 @@
-/** What it costs to publish 2,000 events a second and to follow each, over a real server of NATS on this machine, and how late the probe hears of them. */
+/** What it costs to publish 2,000 events a second and to follow each, over a real NATS server on this machine, and how late the probe receives them. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -88,10 +88,10 @@ async function report(): Promise<void> {
   await nats.close();
   const { cpuPercent, rssMb, p50Ms, p99Ms, arrivedInPercent } = JSON.parse(said) as Cost;
   printFigures([
-    { what: '2,000 events a second, published and followed: processor', measured: cpuPercent, limit: 50, unit: '% of a core' },
+    { what: '2,000 events a second, published and followed: CPU', measured: cpuPercent, limit: 50, unit: '% of a core' },
     { what: '… memory', measured: rssMb, limit: 150, unit: 'MB' },
-    { what: '… until each is heard of, half of them', measured: p50Ms, limit: 5, unit: 'ms' },
-    { what: '… 99% of them', measured: p99Ms, limit: 50, unit: 'ms' },
+    { what: '… delivery latency, p50', measured: p50Ms, limit: 5, unit: 'ms' },
+    { what: '… p99', measured: p99Ms, limit: 50, unit: 'ms' },
     { what: '… arrived', measured: arrivedInPercent, limit: 100, unit: '%', atLeast: true },
   ]);
 }

@@ -1,6 +1,6 @@
 import { appendFileSync, readFileSync } from 'node:fs';
 
-/** A measured figure and the limit that it is held against, in the same unit. */
+/** A measured figure and the limit that it is compared with, in the same unit. */
 export interface Figure {
   readonly what: string;
   readonly measured: number;
@@ -8,7 +8,7 @@ export interface Figure {
   readonly limit: number;
   readonly unit: string;
   readonly atLeast?: boolean;
-  /** The same of what people would use instead, or of what nobody can do without; measured in the same run, by turns. */
+  /** The same figure for an alternative tool, or for the bare minimum; measured alternately in the same run. */
   readonly beside?: { readonly what: string; readonly measured: number } | undefined;
 }
 
@@ -34,7 +34,7 @@ export function isMet({ measured, limit, atLeast = false }: Figure): boolean {
   return atLeast ? measured >= limit : measured <= limit;
 }
 
-/** What, how much, beside whom, how many times as much, the limit, and whether it is met. */
+/** The columns: name, figure, the peer's figure, the ratio, the limit, and whether it is met. */
 export function tableOf(figures: readonly Figure[]): string {
   const rows = figures.map((figure) => {
     const { what, measured, limit, unit, atLeast = false, beside } = figure;

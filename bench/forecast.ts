@@ -25,7 +25,7 @@ const platforms = 50;
 const [part, many = '1'] = process.argv.slice(2);
 const partsByName: Readonly<Record<string, () => Promise<Figure[]>>> = { cost, calibration, labs: async () => (await import('./forecast/labs.ts')).calibrateLabs(Number(many)) };
 if (part !== undefined && (!Object.hasOwn(partsByName, part) || !/^[1-9]\d*$/.test(many))) {
-  process.stderr.write(`there is no part ${process.argv.slice(2).join(' ')}; there are cost, calibration, and labs <count>\n`);
+  process.stderr.write(`there is no part ${process.argv.slice(2).join(' ')}; choose cost, calibration, or labs <count>\n`);
   process.exit(2);
 }
 printFigures(part === undefined ? [...(await cost()), ...(await calibration())] : await partsByName[part]!());
@@ -54,7 +54,7 @@ async function cost(): Promise<Figure[]> {
   }
 }
 
-/** The command line as a user starts it. Looking at its memory takes processor time from it. */
+/** The command line as a user starts it. Sampling its memory takes CPU time from it. */
 async function forecastOnce(kubeconfig: string, file: string, looks: boolean): Promise<{ seconds: number; megabytes: number }> {
   const startMs = performance.now();
   const child = spawn(process.execPath, [main, 'forecast', '--kubeconfig', kubeconfig, '--context', 'local', '--out', 'none', '--save', file], { stdio: ['ignore', 'pipe', 'inherit'] });
@@ -65,7 +65,7 @@ async function forecastOnce(kubeconfig: string, file: string, looks: boolean): P
   const [code] = (await once(child, 'close')) as [number | null];
   clearInterval(sampling);
   const saved = JSON.parse(readFileSync(file, 'utf8')) as { pods: unknown[]; unread: Forecast['unread'] };
-  if (code !== 0 || saved.pods.length !== size.deployments * size.podsOfEach || Object.keys(saved.unread).length > 0) throw new Error(`the forecast ended with ${code}, and has read ${saved.pods.length} pods: ${said.slice(0, 500)}`);
+  if (code !== 0 || saved.pods.length !== size.deployments * size.podsOfEach || Object.keys(saved.unread).length > 0) throw new Error(`the forecast exited with ${code}, after reading ${saved.pods.length} pods: ${said.slice(0, 500)}`);
   return { seconds: (performance.now() - startMs) / 1e3, megabytes };
 }
 

@@ -42,7 +42,7 @@ async function compare(): Promise<void> {
     await fillCluster(server.store);
     writeFileSync(join(folder, 'environment.yaml'), JSON.stringify({ name: 'bench', kubernetes: { kubeconfig: server.kubeconfig, context: 'local', clusterUid: (await server.call('GET', '/api/v1/namespaces/kube-system')).metadata.uid } }));
     writeFileSync(join(folder, 'drill.yaml'), JSON.stringify(drill));
-    // The first fills the cache of compiled code, and is looked at all the time for its memory.
+    // The first fills the cache of compiled code, and has its memory sampled throughout.
     const megabytes = Math.max(await memoryOfPlan(folder), await memoryOfPlan(folder));
     const seconds: number[] = [];
     for (let run = 0; run < planRuns; run += 1) seconds.push(await secondsOfPlan(folder));
@@ -58,7 +58,7 @@ async function compare(): Promise<void> {
       { what: 'pages of the list of all pods', measured: probe.podPages, limit: pods / 500, unit: 'pages' },
       { what: 'journal while a pod changes every 10 ms', measured: probe.journalKbPerMinute, limit: 200, unit: 'kB/min' },
       { what: 'changes a second', measured: probe.changes / (measureMs / 1e3), limit: 90, unit: '/s', atLeast: true },
-      { what: 'answers that were not known', measured: probe.unknown, limit: 0, unit: '' },
+      { what: 'unknown answers', measured: probe.unknown, limit: 0, unit: '' },
     ]);
   } finally {
     await server.close();
@@ -72,7 +72,7 @@ function startPlan(folder: string): { readonly child: ChildProcessByStdio<null, 
   let said = '';
   child.stderr.setEncoding('utf8').on('data', (chunk: string) => (said += chunk));
   const ended = once(child, 'close').then(([code]) => {
-    if (code !== 0) throw new Error(`the plan ended with ${String(code)}: ${said}`);
+    if (code !== 0) throw new Error(`the plan exited with ${String(code)}: ${said}`);
   });
   return { child, ended };
 }
@@ -83,7 +83,7 @@ async function secondsOfPlan(folder: string): Promise<number> {
   return (performance.now() - startMs) / 1e3;
 }
 
-/** The most memory that it had. Looking so often takes processor time from it. */
+/** Its peak memory. Sampling this often takes CPU time from it. */
 async function memoryOfPlan(folder: string): Promise<number> {
   const { child, ended } = startPlan(folder);
   let megabytes = 0;
@@ -97,7 +97,7 @@ async function memoryOfPlan(folder: string): Promise<number> {
 async function watchWhileTheyChange(kubeconfigFile: string, etcd: Etcd3): Promise<ProbeCost & { changes: number }> {
   const child = spawn(process.execPath, [import.meta.filename, 'probe', kubeconfigFile], {
     stdio: ['ignore', 'pipe', 'pipe'],
-    // As the command line has it.
+    // As on the command line.
     env: { ...process.env, NODE_COMPILE_CACHE: join(tmpdir(), 'node-compile-cache') },
   });
   let text = '';
@@ -113,7 +113,7 @@ async function watchWhileTheyChange(kubeconfigFile: string, etcd: Etcd3): Promis
   let changes = 0;
   const untilMs = performance.now() + measureMs;
   const startMs = performance.now();
-  // What is late is made up for: a change every 10 ms on the average.
+  // Catches up when late: one change every 10 ms on average.
   while (performance.now() < untilMs && child.exitCode === null) {
     while (changes * changeEveryMs < performance.now() - startMs) {
       await touchPod(etcd, changes % size.deployments, (changes * 7) % size.podsOfEach, changes % 2 === 1);
@@ -122,6 +122,6 @@ async function watchWhileTheyChange(kubeconfigFile: string, etcd: Etcd3): Promis
     await sleep(1);
   }
   const [code] = await closed;
-  if (code !== 0) throw new Error(`the measuring process ended with ${code}`);
+  if (code !== 0) throw new Error(`the measuring process exited with ${code}`);
   return { ...(JSON.parse(text) as ProbeCost), changes };
 }

@@ -1,5 +1,5 @@
 /**
- * How long a lab takes to come up and to go, and how much memory it takes: with nine members of etcd, with Kubernetes, and
+ * How long a lab takes to come up and to go down, and how much memory it takes: with nine etcd members, with Kubernetes, and
  * with the specimen.
  */
 import { spawnSync } from 'node:child_process';
@@ -18,11 +18,11 @@ const rounds = 3;
 function firedrill(folder: string, ...args: string[]): number {
   const startMs = performance.now();
   const { status, stdout, stderr } = spawnSync(process.execPath, [main, 'lab', args[0]!, '--lab', name, ...args.slice(1)], { cwd: folder, encoding: 'utf8' });
-  if (status !== 0) throw new Error(`firedrill lab ${args.join(' ')} ended with ${status}\n${stdout}${stderr}`);
+  if (status !== 0) throw new Error(`firedrill lab ${args.join(' ')} exited with ${status}\n${stdout}${stderr}`);
   return (performance.now() - startMs) / 1_000;
 }
 
-/** What a lab with more in it takes. The programs of Kubernetes should be there already. */
+/** What a lab with more in it takes. The Kubernetes programs should already be installed. */
 async function figuresOf(folder: string, flag: string, limits: { seconds: number; megabytes: number }) {
   const upSeconds = firedrill(folder, 'up', flag);
   const { totalBytes } = await labFootprint(name);

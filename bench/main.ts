@@ -1,6 +1,6 @@
 /**
  * `npm run bench [-- name…]`: runs the benchmarks, all of them by default, and prints all of their figures at the end. Fails when a
- * limit is missed, or a benchmark breaks off, as they do when an answer is wrong. After the name of one that has parts comes the part:
+ * limit is missed, or a benchmark crashes, as they do when an answer is wrong. After the name of one that has parts comes the part:
  * `npm run bench -- forecast cost`.
  */
 import { spawn } from 'node:child_process';
@@ -19,7 +19,7 @@ const names = (await readdir(folder))
   .filter((name) => !helpers.has(name))
   .sort();
 
-/** Those that take what follows, up to the next name, for themselves. */
+/** Benchmarks that take the following arguments, up to the next name. */
 const withParts = new Set(['forecast']);
 
 const asked: { readonly name: string; readonly part: string[] }[] = [];
@@ -31,7 +31,7 @@ for (const word of process.argv.slice(2)) {
   else unknown.push(word);
 }
 if (unknown.length > 0) {
-  process.stderr.write(`there is no benchmark ${unknown.join(', ')}; there are ${names.join(', ')}\n`);
+  process.stderr.write(`there is no benchmark ${unknown.join(', ')}; choose from ${names.join(', ')}\n`);
   process.exit(2);
 }
 
@@ -46,11 +46,11 @@ for (const { name, part } of asked.length > 0 ? asked : names.map((one) => ({ na
   const [code] = (await once(child, 'exit')) as [number | null];
   const own = readFigures(file);
   figures.push(...own.map((figure) => ({ ...figure, what: `${name}: ${figure.what}` })));
-  // It has told what it missed otherwise.
+  // Otherwise it has reported the limit that it missed.
   if (code !== 0 && own.every(isMet)) failed.push(name);
 }
 rmSync(notes, { recursive: true });
 const missed = figures.filter((figure) => !isMet(figure)).length;
 process.stdout.write(`\n== all figures\n${tableOf(figures)}`);
-process.stdout.write(failed.length > 0 ? `\nbroke off: ${failed.join(', ')}\n` : missed > 0 ? `\nlimits missed: ${missed}\n` : '\nall limits are met\n');
+process.stdout.write(failed.length > 0 ? `\ncrashed: ${failed.join(', ')}\n` : missed > 0 ? `\nlimits missed: ${missed}\n` : '\nall limits are met\n');
 process.exitCode = missed + failed.length === 0 ? 0 : 1;

@@ -1,5 +1,5 @@
 /**
- * How punctually one process sends 5,000 and 20,000 requests a second, and what that costs it, by turns with autocannon and with Node's
+ * How punctually one process sends 5,000 and 20,000 requests a second, and what that costs it, alternating with autocannon and with Node's
  * sockets alone. Its memory must not grow with the run.
  */
 import { spawn } from 'node:child_process';
@@ -22,7 +22,7 @@ async function run<Result extends Measured>(name: 'firedrill' | 'autocannon' | '
   let text = '';
   child.stdout.setEncoding('utf8').on('data', (chunk: string) => (text += chunk));
   const [code] = (await once(child, 'close')) as [number | null];
-  if (code !== 0) throw new Error(`${name} ended with ${code}`);
+  if (code !== 0) throw new Error(`${name} exited with ${code}`);
   const result = JSON.parse(text) as Result;
   const { answeredPerSecond, cpuPercent } = result;
   process.stdout.write(`${name.padEnd(10)} ${answeredPerSecond.toFixed(0)} answers a second, ${cpuPercent.toFixed(1)}% of a core\n`);
@@ -53,10 +53,10 @@ server.kill();
 printFigures([
   { what: '5,000 requests a second, answered', measured: steady.of(perSecond), limit: 4_950, unit: '/s', atLeast: true },
   { what: '5,000 a second, 99% sent within', measured: steady.of(({ lateMs }) => lateMs.p99), limit: 2, unit: 'ms of their time' },
-  { what: '5,000 a second, processor', measured: steady.of(cpuPercent), limit: 15, unit: '% of a core', beside: steady.autocannon },
-  { what: '5,000 a second, processor', measured: steady.of(cpuPercent), limit: 15, unit: '% of a core', beside: steady.sockets },
+  { what: '5,000 a second, CPU', measured: steady.of(cpuPercent), limit: 15, unit: '% of a core', beside: steady.autocannon },
+  { what: '5,000 a second, CPU', measured: steady.of(cpuPercent), limit: 15, unit: '% of a core', beside: steady.sockets },
   { what: '5,000 a second, memory grown in the second half', measured: steady.of(({ grownMb }) => grownMb), limit: 10, unit: 'MB' },
   { what: '20,000 requests a second, answered', measured: most.of(perSecond), limit: 19_800, unit: '/s', atLeast: true },
-  { what: '20,000 a second, processor', measured: most.of(cpuPercent), limit: 100, unit: '% of a core', beside: most.autocannon },
-  { what: '20,000 a second, processor', measured: most.of(cpuPercent), limit: 100, unit: '% of a core', beside: most.sockets },
+  { what: '20,000 a second, CPU', measured: most.of(cpuPercent), limit: 100, unit: '% of a core', beside: most.autocannon },
+  { what: '20,000 a second, CPU', measured: most.of(cpuPercent), limit: 100, unit: '% of a core', beside: most.sockets },
 ]);

@@ -84,7 +84,7 @@ async function watch(context: ProbeContext): Promise<() => Promise<readonly Outa
   };
 }
 
-if (!goFirst()) process.stdout.write('no right to a higher priority: other load on this machine is measured as well\n');
+if (!goFirst()) process.stdout.write('not allowed to raise the priority: other load on this machine is measured as well\n');
 const note = (text: string): void => void (process.env['VERBOSE'] && process.stdout.write(`${(performance.now() / 1_000).toFixed(1)} s: ${text}\n`));
 const figures: Figure[] = [];
 for (const { size, limitMs } of clusters) figures.push(...(await measure(size, limitMs)));
@@ -92,7 +92,7 @@ printFigures(figures);
 
 async function measure(size: number, limitMs: number): Promise<Figure[]> {
   const etcd = await startLocalEtcd(size);
-  note('etcd is there');
+  note('etcd is up');
   const world = connect(environmentSchema.parse({ name: 'bench', etcd: { endpoints: etcd.endpoints, clusterId: '0' } }), { run: 'bench', version: 'bench', clock, mask: createMask() });
   const witness = fork(join(import.meta.dirname, 'outage-width/witness.ts'), [...etcd.endpoints]);
   try {
@@ -133,7 +133,7 @@ function report(lost: readonly Loss[], outages: readonly Outage[], seen: readonl
     if (!isTrue) outside += 1;
     if (!isTrue || process.env['VERBOSE']) process.stdout.write(`  ${loss.how} (${(loss.toMs - loss.fromMs).toFixed(1)} ms), away ${(back[1] - loss.toMs).toFixed(0)} ms: ${isTrue ? '' : 'OUTSIDE '}start ${relative[0]} to ${relative[1]}, end ${relative[2]} to ${relative[3]}\n`);
   }
-  // Nobody else may have written for as long as one is surely there.
+  // Nobody else may have written while an outage was certain.
   const lies = outages.filter(({ start, end, length }) => length.min > 0 && end && seen.some(([sentMs, doneMs]) => sentMs > start.max && doneMs < end.min));
   for (const { start, end, length } of process.env['VERBOSE'] ? outages : lies) process.stdout.write(`  ${lies.some((lie) => lie.start === start) ? 'LIE ' : ''}${length.min.toFixed(0)} to ${length.max.toFixed(0)} ms, from ${(start.max - lost[0]!.fromMs).toFixed(0)} to ${(end!.min - lost[0]!.fromMs).toFixed(0)}\n`);
   widths.sort(ascending);
@@ -142,7 +142,7 @@ function report(lost: readonly Loss[], outages: readonly Outage[], seen: readonl
   return [
     { what: 'outages missed', measured: missed, limit: 0, unit: '' },
     { what: 'outages in which others wrote', measured: lies.length, limit: 0, unit: '' },
-    { what: 'truth outside of the interval', measured: outside, limit: 0, unit: '' },
+    { what: 'truth outside the interval', measured: outside, limit: 0, unit: '' },
     { what: 'width of the interval, median', measured: quantile(widths, 0.5) ?? Infinity, limit: limitMs, unit: 'ms' },
   ];
 }

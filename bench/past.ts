@@ -1,6 +1,6 @@
 /**
  * Commands that look at earlier runs, in a folder of 2,000 to which one has just been added: processor time of whole processes, as other work
- * on the machine makes little difference to it; medians, by turns with an empty folder, where it is what starting takes.
+ * on the machine makes little difference to it; medians, alternating with an empty folder, which shows the start-up cost.
  */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -24,19 +24,19 @@ function add(): void {
   cpSync(join(root, 'test/released/stored/etcd-zone-plus-one'), join(full, run), { recursive: true });
 }
 
-/** The process tells its own at its end. */
+/** The process reports its own CPU time on exit. */
 const processor = `data:text/javascript,${encodeURIComponent("process.on('exit', () => { const { user, system } = process.cpuUsage(); process.stderr.write(`\\nprocessor ${user + system}`); });")}`;
 
 function secondsOf(words: readonly string[], out: string): number {
   const { status, stderr } = spawnSync(process.execPath, ['--import', processor, join(root, 'cli/main.js'), ...words, '--out', out], { encoding: 'utf8', maxBuffer: 1 << 26 });
-  if (status !== 0) throw new Error(`firedrill ${words.join(' ')} ended with ${status}: ${stderr}`);
+  if (status !== 0) throw new Error(`firedrill ${words.join(' ')} exited with ${status}: ${stderr}`);
   return Number(/processor (\d+)$/.exec(stderr)?.[1]) / 1e6;
 }
 
 try {
   mkdirSync(empty);
   while (added < runs) add();
-  // A plan that asks no platform, so that what is left is firedrill's own.
+  // A plan that calls no platform, so that what is left is firedrill's own.
   writeFileSync(join(folder, 'here.yaml'), '{ name: here, traffic: { hosts: [127.0.0.1], maxRate: 10/s, maxRequests: 10000 } }');
   writeFileSync(join(folder, 'look.yaml'), `{ name: etcd-zone-plus-one, title: Look, why: To see., observe: 1s, faults: [], baseline: { for: 1s }, recovery: { timeout: 1m, stableFor: 1s },
     probes: { web: { kind: http, url: 'http://127.0.0.1:9/', every: 1s, timeout: 500ms } }, slos: [ { name: up, probe: web, always: true } ] }`);
@@ -48,7 +48,7 @@ try {
       add();
       return { full: secondsOf(words, full), empty: secondsOf(name === 'trend' ? ['history'] : words, empty) };
     });
-    figures.push({ what: `firedrill ${name}, ${runs} runs: processor`, measured: median(taken.map((one) => one.full)), limit: 1, unit: 's', beside: { what: 'no runs', measured: median(taken.map((one) => one.empty)) } });
+    figures.push({ what: `firedrill ${name}, ${runs} runs: CPU`, measured: median(taken.map((one) => one.full)), limit: 1, unit: 's', beside: { what: 'no runs', measured: median(taken.map((one) => one.empty)) } });
   }
   printFigures(figures);
 } finally {

@@ -91,9 +91,9 @@ async function compare(): Promise<void> {
       process.stdout.write(`via ${via}: ${observations} writes, ${good} good\n`);
     }
     printFigures([
-      { what: 'one write every 20 ms, via any: processor', measured: any.cpuPercent, limit: 25, unit: '% of a core' },
+      { what: 'one write every 20 ms, via any: CPU', measured: any.cpuPercent, limit: 25, unit: '% of a core' },
       { what: 'one write every 20 ms, via any: memory', measured: any.rssMb, limit: 150, unit: 'MB' },
-      { what: 'nine writes every 20 ms, via each: processor', measured: each.cpuPercent, limit: 25, unit: '% of a core' },
+      { what: 'nine writes every 20 ms, via each: CPU', measured: each.cpuPercent, limit: 25, unit: '% of a core' },
       { what: 'nine writes every 20 ms, via each: memory', measured: each.rssMb, limit: 150, unit: 'MB' },
     ]);
   } finally {
@@ -104,12 +104,12 @@ async function compare(): Promise<void> {
 async function inChild(via: string, urls: readonly string[]): Promise<Cost> {
   const child = spawn(process.execPath, [import.meta.filename, via, ...urls], {
     stdio: ['ignore', 'pipe', 'inherit'],
-    // As the command line has it.
+    // As on the command line.
     env: { ...process.env, NODE_COMPILE_CACHE: join(tmpdir(), 'node-compile-cache') },
   });
   let text = '';
   child.stdout.setEncoding('utf8').on('data', (chunk: string) => (text += chunk));
   const [code] = (await once(child, 'close')) as [number | null];
-  if (code !== 0) throw new Error(`the measuring process ended with ${code}`);
+  if (code !== 0) throw new Error(`the measuring process exited with ${code}`);
   return (text === '' ? {} : JSON.parse(text)) as Cost;
 }

@@ -1,5 +1,5 @@
 /**
- * How fast faults get onto machines by ssh: into force on ten at once over connections that are open, and a plan that looks at a
+ * How fast faults get onto machines by ssh: applied to ten at once over open connections, and a plan that looks at a
  * hundred over new ones. All machines are the lab's, on this very computer, so their side of each connection is measured as well.
  */
 import { spawnSync } from 'node:child_process';
@@ -14,7 +14,7 @@ const rounds = 1;
 
 function firedrill(...args: readonly string[]): string {
   const { status, stdout, stderr } = spawnSync(process.execPath, [main, 'lab', ...args], { encoding: 'utf8' });
-  if (status !== 0) throw new Error(`firedrill lab ${args.join(' ')} ended with ${status}\n${stdout}${stderr}`);
+  if (status !== 0) throw new Error(`firedrill lab ${args.join(' ')} exited with ${status}\n${stdout}${stderr}`);
   return stdout;
 }
 
@@ -24,9 +24,9 @@ try {
   const measured = Array.from({ length: rounds }, () => JSON.parse(firedrill(...inside)) as Reached);
   const of = (figure: (one: Reached) => number): number => median(measured.map(figure));
   printFigures([
-    { what: 'a fault into force on ten machines', measured: of(({ forceMs }) => forceMs), limit: 600, unit: 'ms', beside: { what: 'one command on each', measured: of(({ commandMs }) => commandMs) } },
+    { what: 'a fault applied to ten machines', measured: of(({ forceMs }) => forceMs), limit: 600, unit: 'ms', beside: { what: 'one command on each', measured: of(({ commandMs }) => commandMs) } },
     { what: 'the same on one, which has the processors to itself', measured: of(({ oneForceMs }) => oneForceMs), limit: 300, unit: 'ms' },
-    { what: 'a hundred machines looked at, connections included', measured: of(({ planMs }) => planMs) / 1_000, limit: 25, unit: 's', beside: { what: 'processor time at this end', measured: of(({ ownPlanMs }) => ownPlanMs) / 1_000 } },
+    { what: 'a hundred machines inspected, connections included', measured: of(({ planMs }) => planMs) / 1_000, limit: 25, unit: 's', beside: { what: 'processor time at this end', measured: of(({ ownPlanMs }) => ownPlanMs) / 1_000 } },
   ]);
 } finally {
   firedrill('down', '--lab', lab);

@@ -1,6 +1,6 @@
 /**
- * What the package takes, and a checkout: the quick commands as whole processes, medians by turns with `node -e 0`, which nothing can be quicker than,
- * and the room of what is installed.
+ * The cost of the package, and of a checkout: the quick commands as whole processes, medians, alternating with `node -e 0` as the lower bound,
+ * and the installed size.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { globSync, mkdtempSync, rmSync, statSync } from 'node:fs';
@@ -17,14 +17,14 @@ interface Taken {
   readonly megabytes: number;
 }
 
-/** The process tells its own peak at its end. */
+/** The process reports its own peak memory on exit. */
 const peak = `data:text/javascript,${encodeURIComponent("process.on('exit', () => process.stderr.write(`\\npeak ${process.resourceUsage().maxRSS}`));")}`;
 
 function once(args: readonly string[]): Taken {
   const startMs = performance.now();
   const { status, stderr: said } = spawnSync(process.execPath, args, { encoding: 'utf8' });
   const ms = performance.now() - startMs;
-  if (status !== 0) throw new Error(`node ${args.join(' ')} ended with ${status}: ${said}`);
+  if (status !== 0) throw new Error(`node ${args.join(' ')} exited with ${status}: ${said}`);
   const { stderr } = spawnSync(process.execPath, ['--import', peak, ...args], { encoding: 'utf8' });
   return { ms, megabytes: Number(/peak (\d+)$/.exec(stderr)?.[1]) / 1024 };
 }
@@ -41,7 +41,7 @@ try {
   for (const name of names) once(calls[name]);
   const taken = Array.from({ length: rounds }, () => Object.fromEntries(names.map((name) => [name, once(calls[name])])) as Record<keyof typeof calls, Taken>);
   const usual = (name: keyof typeof calls, what: keyof Taken): number => median(taken.map((round) => round[name][what]));
-  /** In milliseconds: as many times what Node itself takes on this machine. */
+  /** In milliseconds: this multiple of what Node itself takes on this machine. */
   const timesNode = (times: number): number => Math.round(times * usual('bare', 'ms'));
   const beside = (what: keyof Taken) => ({ what: 'node -e 0', measured: usual('bare', what) });
   const installed = globSync('node_modules/**/*', { cwd: folder, withFileTypes: true }).filter((entry) => entry.isFile());

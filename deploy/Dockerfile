@@ -1,13 +1,13 @@
 # Pin both images to their digests: --build-arg NODE_IMAGE=docker.io/library/node:24.21.0-bookworm-slim@sha256:… --build-arg BASE_IMAGE=gcr.io/distroless/nodejs24-debian12:nonroot@sha256:…
 #
 # The image of firedrill: what npm packs, with git for `--env-from`, `--baseline main` and `--changed`, ssh-keygen for signatures, and nothing
-# more: no shell, no package manager. An ordinary user runs it, on a disk that need not be written.
+# more: no shell, no package manager. It runs as an ordinary user, and works on a read-only file system.
 #
 #   docker build -f deploy/Dockerfile -t <registry>/firedrill:<version> .
 #   podman build --ignorefile deploy/Dockerfile.dockerignore -f deploy/Dockerfile -t <registry>/firedrill:<version> .
 #   docker run --rm --read-only --tmpfs /tmp <registry>/firedrill:<version> validate
 #
-# Where runs and the state of a schedule are kept has to be a volume: --out, --state. What is in the image is listed in
+# Keep runs and a schedule's state on a volume: --out, --state. The image's contents are listed in
 # /app/dist/sbom.cdx.json.
 ARG NODE_IMAGE=docker.io/library/node:24.21.0-bookworm-slim
 ARG BASE_IMAGE=gcr.io/distroless/nodejs24-debian12:nonroot
@@ -15,7 +15,7 @@ ARG BASE_IMAGE=gcr.io/distroless/nodejs24-debian12:nonroot
 FROM ${NODE_IMAGE} AS build
 # tini passes signals on and reaps: Node does neither as process 1.
 RUN apt-get update && apt-get install --yes --no-install-recommends git openssh-client tini && rm -rf /var/lib/apt/lists/*
-# What both need besides the C library, from wherever this processor's are.
+# The libraries that both need besides libc, from this architecture's folder.
 RUN mkdir /libraries && cp --dereference $(ldd /usr/bin/git /usr/bin/ssh-keygen | sed -n -E 's,.* => (/.*/lib(crypto|pcre2|selinux|z)[^ ]*) .*,\1,p' | sort -u) /libraries/
 WORKDIR /build
 COPY package.json package-lock.json .npmrc ./

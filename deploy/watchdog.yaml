@@ -1,5 +1,5 @@
-# What the watchdog of a run needs in the cluster, where the environment file says watchdog.job: an account of its own, with
-# the rights to hear the harness (the lock), to read what has to be undone, and to undo it. For the undos add what
+# What the watchdog of a run needs in the cluster, when the environment file sets watchdog.job: an account of its own, with
+# the rights to follow the harness (the lock), to read what has to be undone, and to undo it. For the undos add what
 # `firedrill permissions <drills>` prints, bound to this account, and for AWS the role that your cluster gives it.
 #
 #   kubectl create namespace firedrill
@@ -19,7 +19,7 @@ rules:
     verbs: [get, create, update, delete]
   - apiGroups: ['']
     resources: [secrets]
-    # delete: some clusters ask for it where a Secret is to go with its Job.
+    # delete: some clusters require it to make a Job the owner of a Secret.
     verbs: [delete, get, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

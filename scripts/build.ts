@@ -1,9 +1,9 @@
 /**
  * node scripts/build.ts [folder]
  *
- * Makes `dist/`, what the package runs: firedrill with what it uses of other packages, joined into few files. So nothing else has to be
+ * Makes `dist/`, what the package runs: firedrill with what it uses of other packages, bundled into a few files. So nothing else has to be
  * installed, and Node finds it all at once. What is loaded by its path keeps its place: kinds, formats, the programs of the lab's machines,
- * and the functions of the report page. Beside it are the types of what can be imported, the licences, and a list of what it is made of.
+ * and the functions of the report page. Beside it are the types of what can be imported, the licences, and a list of its components.
  */
 import { spawnSync } from 'node:child_process';
 import { chmodSync, globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -31,9 +31,9 @@ const byPath = [
   'lab/kubernetes/{control-plane,node}.ts',
   'lab/specimen/{linkerd,services}/main.ts',
 ];
-/** The report page has their functions as Node has them. */
+/** The report page embeds their functions as Node has them in memory. */
 const forPages = ['reports/page/browser/*.ts', 'reports/words/lengths.ts', 'runner/core/durations.ts'];
-/** What takes less time than the program to load: a file that has all that it needs, and nothing else. */
+/** Commands that take less time than loading the whole program: each is one file with just what it needs. */
 const quick = ['check-at-once', 'validate-at-once'];
 const apart: Plugin = {
   name: 'apart',
@@ -78,14 +78,14 @@ const write = (place: string, text: string): void => {
 };
 for (const { path, text } of [check, validate, together].flatMap(({ outputFiles }) => outputFiles)) write(relative(dist, path), placed(text, relative(dist, path)));
 for (const { path, text } of pages.outputFiles) write(relative(dist, path), text.replaceAll(/(?<= from "\.[^"]+)\.ts(?=";$)/gm, '.js'));
-// npm makes the command executable when it links it, not when a link that stands gets a new build.
+// npm makes the command executable when it links it, not when an existing link gets a new build.
 chmodSync(join(dist, 'cli/main.js'), 0o755);
 
 const types = mkdtempSync(join(tmpdir(), 'firedrill-types-'));
 try {
   const { stdout } = spawnSync(process.execPath, [join(root, 'node_modules/typescript/bin/tsc'), '-p', 'tsconfig.build.json', '--outDir', types, '--pretty', 'false'], { cwd: root, encoding: 'utf8' });
   const seen = declarations(types, 'cli/library.d.ts', join(root, 'node_modules/zod'));
-  // The compiler writes all that the library is made of: types that could not be named matter where somebody sees them.
+  // The compiler writes declarations for the whole library: unnameable types only matter if they are visible to users.
   const wrong = stdout.split('\n').filter((line) => seen.has(line.replace(/\.ts\(.*/, '.d.ts')));
   if (wrong.length > 0) throw new Error(`types that the package would lack:\n${wrong.join('\n')}`);
   for (const [place, text] of seen) write(place, text);
@@ -94,7 +94,7 @@ try {
 }
 
 const nameless = Object.values(together.metafile.outputs).find(({ entryPoint = '', exports }) => entryPoint.startsWith('node_modules/') && exports.join() === 'default');
-if (nameless) throw new Error(`${nameless.entryPoint} is CommonJS, of which "await import()" would get no names: add it where scripts/build/packages.ts does that`);
+if (nameless) throw new Error(`${nameless.entryPoint} is CommonJS, so "await import()" would get no named exports: add it where scripts/build/packages.ts does that`);
 const parts = packagesIn([check, validate, together].map(({ metafile }) => metafile));
 write('LICENSES', licences(root, parts));
 write('sbom.cdx.json', softwareBill(root, parts));

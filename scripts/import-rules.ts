@@ -37,7 +37,7 @@ const FOLDERS: Record<string, { mayImport: string[]; why: string }> = {
   },
 };
 
-/** The rooms of runner/, from the bottom up: each may import those before it, by their doors. */
+/** The rooms of runner/, from the bottom up: each may import those before it, through their doors. */
 export const ROOMS = [
   'core',
   'environment',
@@ -65,7 +65,7 @@ const UNITS = {
 /** Rooms that deal in facts only. */
 const WORDLESS = ['judging', 'notifying'];
 
-/** What cli/main.js asks before anything else is loaded: a door would bring its whole room. */
+/** What cli/main.js imports before anything else is loaded: a door would bring its whole room. */
 const BEFORE_ALL = 'runner/core/own-folder.js';
 
 /** Folders that are not part of the product and may import all of it. */
@@ -137,7 +137,7 @@ function judgeRooms(path: string, target: string): string | undefined {
   const [from, to] = [roomOf(path), roomOf(target)];
   const door = `runner/${to}/index.ts`;
   if (from === to) return target === door ? `a file of ${to}/ imports what it needs, not its own room's door` : undefined;
-  if (target !== door && !(path === 'cli/main.js' && target === BEFORE_ALL)) return `${target} is inside a room; import it by ${door}, and export it there if others are to use it`;
+  if (target !== door && !(path === 'cli/main.js' && target === BEFORE_ALL)) return `${target} is inside a room; import it by ${door}, and export it there if others need it`;
   if (from === undefined || ROOMS.indexOf(from) > ROOMS.indexOf(to!)) return undefined;
   const below = ROOMS.slice(0, ROOMS.indexOf(from));
   return `${from}/ may import ${below.length === 0 ? 'no other room' : below.join(', ')}, not ${to}/, which is above it: move what both need down`;
@@ -153,7 +153,7 @@ function judgePackage(path: string, specifier: string, dependencies: string[]): 
   return kept && !path.startsWith(kept.place) ? `only ${kept.place} may import "${name}": ${kept.why}` : undefined;
 }
 
-/** Every cycle is told once, at the file whose import closes it. Type imports count: two files that name each other are one idea. */
+/** Every cycle is reported once, at the file whose import closes it. Type imports count: two files that name each other are one idea. */
 function findCycles(files: SourceFile[]): Violation[] {
   const byPath = new Map(files.map((file) => [file.path, file]));
   const done = new Set<string>();

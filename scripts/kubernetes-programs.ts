@@ -1,4 +1,4 @@
-/** Fetches the programs of Kubernetes that the lab and the tests run, unless this machine has them. */
+/** Fetches the Kubernetes programs that the lab and the tests run, unless this machine has them. */
 import { LabError } from '../lab/errors.ts';
 import { findKubeAssets } from '../lab/host/kube-assets.ts';
 

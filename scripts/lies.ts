@@ -9,7 +9,7 @@ import { expectExit, firedrill, RunsFolder } from '../test/e2e/firedrill.ts';
 import { lies, writeLiesDrill, type Lost } from '../test/e2e/lies-drill.ts';
 
 const [rounds, cleanRuns] = parseArgs({ allowPositionals: true }).positionals.map(Number);
-if (!Number.isInteger(rounds) || !Number.isInteger(cleanRuns)) throw new Error('give two numbers: of rounds for each lie, and of runs without any');
+if (!Number.isInteger(rounds) || !Number.isInteger(cleanRuns)) throw new Error('give two numbers: the rounds for each lie, and the runs without any');
 const lab = `lies-${process.pid}`;
 let operations = 0;
 // Ctrl-C reaches the run too, which undoes what it did; what is left to do here is to end the lab.

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Brings etcd, kubectl and nats-server of Debian's newer suites into test/programs/<suite>/usr/, for the tests, which run them beside what
-# this machine has; and a Linux that runs as a process, for what would change this machine. Says nothing when they are there.
+# this machine has; and a Linux that runs as a process, for what would change this machine. Prints nothing when they are already there.
 #
 # Nothing is installed: apt gets lists, cache and a sources file of its own for as long as this takes, and the packages are
 # only unpacked. The mirror is the one that this machine's apt uses.
@@ -8,12 +8,12 @@ set -eu
 cd "$(dirname "$0")/.."
 
 programs=test/programs
-# One line a suite: its name, then the packages.
+# One line per suite: its name, then the packages.
 wanted='bookworm user-mode-linux
 trixie etcd-server etcd-client
 sid etcd-server etcd-client kubectl nats-server'
 
-# A suite's folder gets its name when all of it is there.
+# A suite's folder gets its name once it is complete.
 lacking=''
 while read -r suite packages; do
   if [ ! -d "$programs/$suite" ]; then lacking="$lacking $suite"; fi
@@ -37,13 +37,13 @@ mirror=$(apt-get indextargets --format '$(RELEASE) $(COMPONENT) $(REPO_URI)' 'Cr
 
 own=$(mktemp -d)
 trap 'rm -rf "$own" "$programs"/.coming' EXIT
-# The user _apt, as which apt fetches, has to get in.
+# The user _apt, as which apt fetches, needs access.
 chmod 755 "$own"
 keys=/usr/share/keyrings/debian-archive-keyring.gpg
 if [ -f "$keys" ]; then signed="[signed-by=$keys] "; else signed=''; fi
 for suite in $lacking; do echo "deb $signed$mirror $suite main"; done >"$own/sources.list"
 mkdir -p "$own/lists/partial" "$own/cache/archives/partial"
-# What other packages hang into apt's updates would act on the machine.
+# Hooks that other packages add to apt's updates would act on the machine.
 cat >"$own/apt.conf" <<END
 Dir::Etc::sourcelist "$own/sources.list";
 Dir::Etc::sourceparts "/dev/null";
@@ -56,7 +56,7 @@ Acquire::Retries "3";
 #clear APT::Update::Post-Invoke-Success;
 END
 
-# attempt <what> <command…>: runs a command quietly; on failure shows the end of what it said.
+# attempt <what> <command…>: runs a command quietly; on failure shows the end of its output.
 attempt() {
   what=$1
   shift

@@ -7,7 +7,7 @@ export interface Import {
   typeOnly: boolean;
   /** `import()`: loaded when it is needed. */
   dynamic: boolean;
-  /** What stands in its braces, by the exported names; left out where it has none. */
+  /** The exported names in its braces; omitted if it has none. */
   names?: string[];
   /** From 1. */
   line: number;
@@ -26,7 +26,7 @@ export function readImports(source: string): Import[] {
   const values = new Map<string, number>();
   for (const { specifier } of scan(stripTypeScriptTypes(source))) values.set(specifier, (values.get(specifier) ?? 0) + 1);
 
-  // What isn't there any more without the types was a type import. Type imports come first in the count, because
+  // What disappears when the types are stripped was a type import. Type imports come first in the count, because
   // of two imports of one module the statement at the top is the one people write as a type.
   return scan(source)
     .reverse()

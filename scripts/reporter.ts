@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import Mocha from 'mocha';
 
-/** Of a failure, as it happens: all of it comes at the end. */
+/** How many lines of a failure are shown as it happens: all of it comes at the end. */
 const mostLines = 60;
-/** Of a failure in the summary, at each of its ends. */
+/** How many lines from each end of a failure are shown in the summary. */
 const fewLines = 7;
 
 function indented(lines: readonly string[]): string {
@@ -14,14 +14,14 @@ function inShort(lines: readonly string[]): readonly string[] {
   return lines.length <= 2 * fewLines ? lines : [...lines.slice(0, fewLines), '…', ...lines.slice(-fewLines)];
 }
 
-/** What a parallel run hands over is no Error any more. */
+/** What a parallel run hands over is no longer an Error. */
 function textOf(error: unknown): string {
   const { stack, message } = typeof error === 'object' && error !== null ? (error as Partial<Error>) : {};
   return stack ?? message ?? String(error);
 }
 
 /**
- * Mocha's own "spec" report, with each failure told at once and not at the end of an hour only; and the true counts and
+ * Mocha's own "spec" report, with each failure printed at once, not just at the end of an hour; and the true counts and
  * the failures in short as JSON in the file that the reporter option `counts` names, for `npm test` to add up, with what each
  * suite took, hooks and all. A failed hook counts as a failure, as in mocha's own figures.
  */

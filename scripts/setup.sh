@@ -14,7 +14,7 @@ purpose=${1:-start}
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT
 
-# attempt <what> <command…>: runs a command quietly; on failure shows the end of what it said.
+# attempt <what> <command…>: runs a command quietly; on failure shows the end of its output.
 attempt() {
   what=$1
   shift
@@ -55,7 +55,7 @@ if ! node_is_new_enough; then
   attempt 'Node 24 of conda-forge' node_is_new_enough
 fi
 
-# One line a system command: command, Debian package, Fedora package.
+# One line per system command: command, Debian package, Fedora package.
 needs='etcd etcd-server etcd
 nft nftables nftables
 ip iproute2 iproute
@@ -108,7 +108,7 @@ apt_install_without_services() {
   # shellcheck disable=SC2086 # a list of services
   if [ -n "$services" ]; then systemctl mask --runtime --quiet $services; fi
   installed=0
-  # The package lists are fetched only if the ones at hand don't do.
+  # The package lists are fetched only if the ones at hand aren't enough.
   apt_install >"$log" 2>&1 ||
     { attempt 'apt-get update' apt-get update -q && attempt "apt-get install$debian" apt_install; } || installed=1
   # shellcheck disable=SC2086 # a list of services

@@ -1,8 +1,8 @@
-// Lives through drills in simulated time, each drawn from its seed, and checks what must be true of all of them:
+// Runs drills in simulated time, each drawn from its seed, and checks what must be true of all of them:
 //
 //   npm run simulate                 those of `npm test`
 //   npm run simulate -- 100000       as many seeds, from 0 on; the first that fails is made as small as it can be, with its story
-//   npm run simulate -- --seed 4711  one, told in the same way
+//   npm run simulate -- --seed 4711  one, reported in the same way
 //   npm run simulate -- --seed 4711 --keep 'what it shows'    keeps that as a test
 //   npm run simulate -- --mutants    which seed and which kept life show each mistake of test/simulation/mutants.ts, for docs/simulation.md
 //   npm run simulate -- --mutants watchdog    only those with this in their name
@@ -23,16 +23,16 @@ import { shrink } from '../test/simulation/shrink.ts';
 import type { Passed } from '../test/simulation/worker.ts';
 
 const usualCount = 1_000;
-/** Within so many seeds each mistake has to be found. */
+/** Within this many seeds each mistake has to be found. */
 const seedsForMutant = 1_000;
 /** For more mistakes than this it pays to look first which seeds can show which. */
 const searchedPlainly = 5;
-/** Who is killed never ends what it waited for, and Node keeps that: a thread frees it by ending, as a process would. */
+/** A killed process never finishes what it waited for, and Node holds on to that: ending the thread frees it, as ending a process would. */
 const livesPerThread = 1_000;
-/** Of those that fail, as many are told. */
+/** How many failures are reported. */
 const told = 10;
 const tellEveryMs = 1_000;
-/** A log of a whole night has no progress bar: it gets a line after so many lives. */
+/** A log of a whole night has no progress bar: it gets a line after this many lives. */
 const tellInLogEvery = 5_000;
 const usage = 'usage: npm run simulate -- [number of seeds] [--from <seed>] | --seed <seed> [--keep <what it shows>] | --mutants [part of a name]';
 
@@ -64,7 +64,7 @@ async function tellOne(one: number): Promise<boolean> {
   const life = first ? await shrink(whole, kinds, first.of) : whole;
   const lived = await live(life, kinds);
   const violations = violationsOf(lived);
-  console.log([JSON.stringify(life, null, 2), '', ...lived.story, '', ...(first ? violations.map(inWords) : ['✔ all is true that must be'])].join('\n'));
+  console.log([JSON.stringify(life, null, 2), '', ...lived.story, '', ...(first ? violations.map(inWords) : ['✔ all invariants hold'])].join('\n'));
   if (keep !== undefined) {
     writeFileSync(join(foundFolder, `${one}.json`), `${JSON.stringify({ shows: keep, life }, null, 2)}\n`);
     console.log(`kept as test/simulation/found/${one}.json`);
@@ -80,7 +80,7 @@ function inWords({ of, says }: Violation): string {
  * Spread over the processors, a seed at a time.
  *
  * @param before lives and seeds that go first
- * @param hear is told of each that was lived through; with `stop` no more are begun, with `to the seeds` none but those that a seed draws
+ * @param hear is called with each result; after `stop` no more are started, after `to the seeds` only those drawn from a seed
  */
 async function spread({ first, many, mutant, before = [] }: { first: number; many: number; mutant?: string; before?: readonly (DrawnLife | number)[] }, hear: (passed: Passed, one: DrawnLife | number) => 'stop' | 'to the seeds' | undefined): Promise<void> {
   let waiting = [...before];
@@ -130,7 +130,7 @@ async function liveAll(first: number, many: number): Promise<boolean> {
   console.log(`\n${done} drills in ${seconds} s: ${endings.join(', ')}`);
   failed.sort((a, b) => a - b);
   const [lowest] = failed;
-  console.log(lowest === undefined ? 'all is true that must be' : `${failed.length} failed: seeds ${failed.join(', ')}\n\nseed ${lowest}, without what its failure does not need:`);
+  console.log(lowest === undefined ? 'all invariants hold' : `${failed.length} failed: seeds ${failed.join(', ')}\n\nseed ${lowest}, reduced to what its failure needs:`);
   if (lowest !== undefined) await tellOne(lowest);
   return lowest === undefined;
 }
@@ -164,7 +164,7 @@ async function findAll(part: string): Promise<boolean> {
   return isGood;
 }
 
-/** Through the places of which mistakes each life runs: it can't show any other. */
+/** Which mistakes' code each life runs through: it can't reveal any other. */
 async function countAll(before: readonly (DrawnLife | number)[]): Promise<ReadonlyMap<DrawnLife | number, readonly string[]>> {
   const runs = new Map<DrawnLife | number, readonly string[]>();
   optimize(false);

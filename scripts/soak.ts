@@ -1,9 +1,9 @@
-// Runs drills many times over in one lab, those of Kubernetes and of the mesh in others, and prints how often each passed. A witness asks
-// beside each: a report that says better than it saw is no pass.
+// Runs drills many times over in one lab, those of Kubernetes and of the mesh in others, and prints how often each passed. A witness probes
+// alongside each: a report that looks better than what it saw is not a pass.
 //
 //   npm run soak -- 10                                the whole catalogue ten times
 //   npm run soak -- 3 --drill etcd-leader-loss        one drill
-//   npm run soak -- 3 --sabotage no-replacement       in a lab made wrong on purpose: a pass is exit code 1
+//   npm run soak -- 3 --sabotage no-replacement       in a lab sabotaged on purpose: a pass is exit code 1
 //
 // `--recovery-timeout` and `--set` are passed on to every run.
 import { spawn } from 'node:child_process';
@@ -22,13 +22,13 @@ import { customersOf } from '../test/witness/customers.ts';
 interface Arguments {
   rounds: number;
   drills: string[];
-  /** Nothing was chosen: all that there is. */
+  /** Nothing was chosen, so everything runs. */
   isWhole: boolean;
   sabotage: string | undefined;
   /** The exit code of a drill that does what it should. */
   expected: number;
   runOptions: string[];
-  /** In a sabotaged lab something never comes: the drills' own patience of minutes would only make it take longer. */
+  /** In a sabotaged lab recovery never comes: the drills' own timeouts of minutes would only make it take longer. */
   impatient: boolean;
 }
 
@@ -165,12 +165,12 @@ function readArguments(): Arguments {
   });
   const written = positionals[0] ?? '1';
   const rounds = Number(written);
-  if (!Number.isInteger(rounds) || rounds < 1) refuse(`"${written}" is no number of rounds; give a whole number from 1`);
+  if (!Number.isInteger(rounds) || rounds < 1) refuse(`"${written}" is not a valid number of rounds; give a whole number from 1`);
   const catalogue = globSync('scenarios/catalogue/*.yaml', { cwd: root }).map((path) => basename(path, '.yaml')).sort();
   const { sabotage, drill, drill: drills = catalogue } = values;
   const { 'recovery-timeout': recoveryTimeout = sabotage && '25s', set = [] } = values;
   for (const name of drills) {
-    if (!catalogue.includes(name)) refuse(`"${name}" is no drill of the catalogue; there are ${catalogue.join(', ')}`);
+    if (!catalogue.includes(name)) refuse(`"${name}" is not in the catalogue; choose from ${catalogue.join(', ')}`);
   }
   if (drills.length === 0) refuse('there is no drill in scenarios/catalogue/');
   return {

@@ -3,7 +3,7 @@ import { connect, type Socket } from 'node:net';
 import type { Answer } from '../../runner/core/answer.ts';
 import type { ProbeStream } from '../../runner/kinds/probe.ts';
 
-/** Asks the HTTP target, over connections that are kept. */
+/** Probes the HTTP target over keep-alive connections. */
 export function httpStream(port: number): ProbeStream {
   const agent = new Agent({ keepAlive: true, maxSockets: Number.POSITIVE_INFINITY });
   return {
@@ -21,7 +21,7 @@ export function httpStream(port: number): ProbeStream {
   };
 }
 
-/** Asks the TCP target: all questions over one kept connection, which is made again with the next question when it breaks. */
+/** Probes the TCP target over one persistent connection, which the next request reopens when it breaks. */
 export function tcpStream(port: number): ProbeStream {
   const pending = new Map<number, { resolve(answer: Answer): void; reject(error: Error): void }>();
   let socket: Socket | undefined;

@@ -1,6 +1,6 @@
 /**
- * A service in a process of its own whose outages are known: `node target.ts <http|tcp> <outages> <seed>`. Tells its port,
- * waits to be told to go, goes through the outages, and tells when each began and ended, on the machine's monotonic
+ * A service in a process of its own whose outages are known: `node target.ts <http|tcp> <outages> <seed>`. Reports its port,
+ * waits to be told to go, goes through the outages, and reports when each began and ended, on the machine's monotonic
  * clock, which is the same in all processes.
  */
 import { constants, setPriority } from 'node:os';
@@ -22,7 +22,7 @@ export interface TrueOutage {
   readonly fuzzMs: number;
 }
 
-/** The machine did not let this process run: then it was out too, and nobody meant it. */
+/** The machine stalled this process: an outage too, but an unintended one. */
 export interface Stall {
   readonly from: number;
   readonly to: number;
@@ -63,7 +63,7 @@ function httpService(): Server {
   });
 }
 
-/** As etcd's: requests and answers with numbers over one kept connection. */
+/** Like etcd's: numbered requests and responses over one persistent connection. */
 function tcpService(): Server {
   return createTcpServer({ noDelay: true }, (socket) => {
     let rest = '';
@@ -145,7 +145,7 @@ function watchStandstills(): Stall[] {
   return found;
 }
 
-/** Before other work on this machine, where that is allowed. Not by a real-time class: what spins there stops the machine. */
+/** Raises this process's priority, where that is allowed. Not to a real-time class: a busy loop there freezes the machine. */
 export function goFirst(): boolean {
   try {
     setPriority(constants.priority.PRIORITY_HIGHEST);

@@ -19,7 +19,7 @@ export interface Measured {
   readonly wallMs: number;
   readonly readCpuMs: number;
   readonly memoryMB: number;
-  /** Operations without an answer of which nothing was seen. */
+  /** Unanswered operations whose effect was never seen. */
   readonly open: number;
 }
 

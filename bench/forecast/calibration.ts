@@ -12,11 +12,11 @@ import { count, type Claimed, type Tally } from './tally.ts';
 // oxlint-disable-next-line typescript/no-explicit-any
 type Raw = any;
 
-/** How long a broken platform is looked at, and how often, in simulated milliseconds: until long after pods are given up and made again. */
+/** How long a broken platform is observed, and how often, in simulated milliseconds: until long after pods are evicted and recreated. */
 const looksForMs = 120_000;
 const lookEveryMs = 500;
 
-/** A platform with weaknesses of its own: members unevenly spread or ill, services with pods where chance has put them. */
+/** A platform with weaknesses of its own: members unevenly spread or unhealthy, services with randomly placed pods. */
 async function weakPlatform(seed: number): Promise<Scene> {
   const chance = new Chance(seeded(seedFor(seed, 'platform')));
   const cluster = { startMs: chance.between(500, 15_000), silentMs: chance.between(2_000, 40_000), evictAfterMs: chance.between(5_000, 60_000), mayBeDown: undefined, enforcesPolicies: true, resizes: 'done', restartsFrozen: false, hasMesh: true } as const;
@@ -43,7 +43,7 @@ async function weakPlatform(seed: number): Promise<Scene> {
   return scene;
 }
 
-/** Services say how they send through linkerd, as on real platforms: most by a variable, some only know their node. */
+/** Services declare how they use linkerd, as on real platforms: most with a variable, some only by knowing their node. */
 function tellOfMesh({ platform }: Scene, chance: Chance): void {
   const { kubernetes } = platform.aws;
   const nodeIp = { name: 'NODE_IP', valueFrom: { fieldRef: { fieldPath: 'status.hostIP' } } };
@@ -60,7 +60,7 @@ interface Failure {
   readonly cells: readonly Claimed[];
 }
 
-/** Forecasts a platform, then loses each zone, machines of each role and daemons of the mesh, on a platform of its own for each, and counts who was right. */
+/** Forecasts a platform, then loses each zone, machines of each role and daemons of the mesh, on a platform of its own for each, and counts how often the forecast was right. */
 export async function calibrate(seed: number, tally: Tally): Promise<void> {
   const first = await weakPlatform(seed);
   const { world } = first.begin('forecast', fair);
@@ -98,7 +98,7 @@ function answering({ platform }: Scene, id: string): number {
   return podsOf(platform, id).filter(({ metadata: { namespace, name } }) => platform.cluster!.isReached({ namespace, pod: name })).length;
 }
 
-/** How many of its pods get answers from others; undefined where they ask nobody. */
+/** How many of its pods get answers from others; undefined if they call no other service. */
 function reaching({ platform }: Scene, id: string): number | undefined {
   const answers = podsOf(platform, id).map((pod) => platform.cluster!.traffic.reachesOthers(pod));
   return answers.includes(undefined) || answers.length === 0 ? undefined : answers.filter(Boolean).length;
@@ -125,7 +125,7 @@ function zonesOf({ platform }: Scene, { zones, services }: Forecast): Failure[] 
   }));
 }
 
-/** Each machine that the forecast calls the worst for a service, of all or of its role. What no machine of a role harms must stand any of them. */
+/** Each machine that the forecast calls the worst for a service, overall or within its role. A service that no machine of a role harms must survive losing any of them. */
 function machinesOf({ platform }: Scene, { roles, services, places }: Forecast): Failure[] {
   const machines = [...platform.aws.instances.values()];
   const numberOf = (name: string): number => {

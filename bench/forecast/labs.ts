@@ -19,7 +19,7 @@ export async function calibrateLabs(times: number): Promise<Figure[]> {
   const folder = mkdtempSync(join(tmpdir(), 'firedrill-bench-'));
   const tally = newTally();
   const took: number[] = [];
-  // Others than last time.
+  // Different from last time.
   const firstSeed = Math.floor(Date.now() / 1_000);
   try {
     await expectExit(0, 'lab', 'up', '--lab', lab, '--specimen');
@@ -37,7 +37,7 @@ export async function calibrateLabs(times: number): Promise<Figure[]> {
   return [...figuresOf(tally, 'in labs'), { what: 'a lab forecast, broken three times and restored, the slowest', measured: Math.max(...took), limit: 60, unit: 's' }];
 }
 
-/** Once, in a lab that is whole; it has to be restored afterwards. */
+/** Once, in a lab that is healthy; it has to be restored afterwards. */
 export async function calibrateLab(lab: string, folder: string, seed: number, tally: Tally): Promise<void> {
   const made = await forecastWithServices(lab, folder, seed);
   const { stdout } = await expectInside(lab, process.execPath, join(import.meta.dirname, 'labs/break.ts'), await labEnvironmentFile(lab), made, String(seed));

@@ -10,7 +10,7 @@ type Claim = (typeof claims)[number];
 /** How often cells of each kind were right. */
 export type Tally = Record<Claim, { right: number; all: number }> & { unknown: number };
 
-/** A cell of the table of what if, and its service. */
+/** A cell of the what-if table, and its service. */
 export interface Claimed {
   readonly service: Pick<Service, 'id'>;
   readonly cell: { readonly state: Service['zones'][number]['state']; readonly cutOff?: true };
@@ -23,7 +23,7 @@ export function newTally(): Tally {
 /**
  * Counts a cell.
  *
- * @param before how many replicas did before what they do
+ * @param before how many replicas worked before
  * @param least how many did after the failure
  * @returns what was wrong, for people; undefined where it was right, or said nothing
  */
@@ -37,7 +37,7 @@ export function count(tally: Tally, { service: { id }, cell: { state, cutOff } }
   const isRight = was === (cutOff ? 'down' : state);
   tally[claim].all += 1;
   if (isRight) tally[claim].right += 1;
-  return isRight ? undefined : `${id}: ${claim} was said, and ${least} of ${before} went on`;
+  return isRight ? undefined : `${id}: ${claim} was forecast, and ${least} of ${before} kept working`;
 }
 
 /** The least share that has to be right, in percent: a false "fine" is the worst of all. */
@@ -51,5 +51,5 @@ export function figuresOf(tally: Tally, where: string): Figure[] {
 }
 
 export function tallyText(tally: Tally): string {
-  return `${claims.map((claim) => `${claim} ${tally[claim].right} of ${tally[claim].all}`).join(', ')}; not known: ${tally.unknown}`;
+  return `${claims.map((claim) => `${claim} ${tally[claim].right} of ${tally[claim].all}`).join(', ')}; unknown: ${tally.unknown}`;
 }

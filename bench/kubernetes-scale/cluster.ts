@@ -11,10 +11,10 @@ const zones = ['eu-west-1a', 'eu-west-1b', 'eu-west-1c'];
 const writesAtOnce = 64;
 const createdAt = '2026-11-23T01:42:36Z';
 
-/** A cluster as large as they are run, as objects without any process behind them, put where an API server finds them. */
+/** A cluster as large as real ones get, as objects without any process behind them, put where an API server finds them. */
 export async function fillCluster(etcd: Etcd3, { nodes, deployments, podsOfEach }: Size = size): Promise<void> {
   const writes: [string, object][] = [['/registry/namespaces/shop', { apiVersion: 'v1', kind: 'Namespace', metadata: meta('shop'), status: { phase: 'Active' } }]];
-  // The API server's own name for them, from their first days.
+  // The API server's own name for them, for historical reasons.
   for (let node = 0; node < nodes; node += 1) writes.push([`/registry/minions/${nodeName(node)}`, nodeObject(node)]);
   for (let index = 0; index < deployments; index += 1) {
     writes.push([`/registry/deployments/shop/service-${index}`, deploymentObject(index, podsOfEach)]);

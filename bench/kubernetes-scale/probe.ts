@@ -70,7 +70,7 @@ export async function measureProbe(kubeconfig: string, measureMs: number): Promi
   clearInterval(sampling);
   await world.close();
   await journal.close();
-  // Without a run around it, it is none that the product would read.
+  // Without a run around it, the product wouldn't read this journal.
   const entries = readFileSync(join(folder, 'journal.ndjson'), 'utf8').trimEnd().split('\n').map((line) => JSON.parse(line) as Entry);
   const raw = entries.flatMap((entry) => (entry.type === 'observations' ? entry.raw : []));
   const having = (letter: string): number => raw.filter(([, , value]) => value === letter).length;

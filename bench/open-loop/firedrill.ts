@@ -14,12 +14,12 @@ import { measure, type Measured } from './measured.ts';
 export interface MeasuredLoop extends Measured {
   /** How far from their time requests were sent, in milliseconds: the 99th percentile, and the most. */
   readonly lateMs: { readonly p99: number; readonly most: number };
-  /** Not sent, for want of the processor. */
+  /** Not sent, for lack of CPU time. */
   readonly unsent: number;
 }
 
 const [url, perSecond, seconds] = process.argv.slice(2) as [string, string, string];
-// As a run has it.
+// As in a run.
 keepHeapSmall();
 const lateness = new Latencies();
 let answered = 0;

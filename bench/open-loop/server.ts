@@ -1,4 +1,4 @@
-/** A server in a process of its own that answers at once, and costs little: two processors have to do for it and who asks it. Prints its port. */
+/** A server in a process of its own that answers at once, and costs little: it shares two processors with its client. Prints its port. */
 import { createServer, type AddressInfo } from 'node:net';
 
 const answer = 'HTTP/1.1 200 OK\r\ncontent-type: text/plain\r\ncontent-length: 2\r\n\r\nok';

@@ -1,4 +1,4 @@
-/** Sends requests over Node's sockets, evenly spaced, and does nothing else: what nobody can do without. Prints what it took. */
+/** Sends requests over Node's sockets, evenly spaced, and does nothing else: the bare minimum. Prints what it took. */
 import { connect, type Socket } from 'node:net';
 import { measure } from './measured.ts';
 

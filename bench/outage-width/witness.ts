@@ -1,6 +1,6 @@
 /**
- * Writes to an etcd beside firedrill, with nothing of its code: `node witness.ts <endpoint>…`, one write every 10 ms, to each member
- * in turn. Told to stop, it tells which writes were acknowledged, on the machine's monotonic clock.
+ * Writes to an etcd beside firedrill, sharing none of its code: `node witness.ts <endpoint>…`, one write every 10 ms, to each member
+ * in turn. Told to stop, it reports which writes were acknowledged, on the machine's monotonic clock.
  */
 import { Agent, request } from 'node:http';
 import { setInterval as everySoOften } from 'node:timers/promises';
@@ -10,7 +10,7 @@ import { monotonicMs } from '../accuracy/target.ts';
 export type Seen = readonly [sentMs: number, doneMs: number];
 
 const everyMs = 10;
-/** What waits for longer is given up: it would hold up etcd when that is back. */
+/** Slower writes are abandoned: they would hold up etcd when it is back. */
 const timeoutMs = 500;
 
 async function main(endpoints: readonly string[]): Promise<void> {
@@ -25,7 +25,7 @@ async function main(endpoints: readonly string[]): Promise<void> {
         if (response.statusCode === 200) seen.push([sentMs, monotonicMs()]);
       });
     });
-    // Who is away answers nothing, or refuses: neither is a write.
+    // A member that is down doesn't answer, or refuses: neither is a write.
     asking.on('error', () => asking.destroy());
     asking.on('timeout', () => asking.destroy());
     asking.end(body);

@@ -25,7 +25,7 @@ function cpu(): number {
 
 const folder = mkdtempSync(join(tmpdir(), 'firedrill-bench-'));
 try {
-  // Written by another process: what writing takes is no part of what is measured.
+  // Written by another process: writing is not part of the measurement.
   const writer = `const { writeHour } = await import(${JSON.stringify(new URL('journal.ts', import.meta.url).href)}); process.stdout.write(String(writeHour(${JSON.stringify(folder)})));`;
   const { status, stdout, stderr } = spawnSync(process.execPath, ['--disable-warning=ExperimentalWarning', '--input-type=module', '-e', writer], { encoding: 'utf8' });
   if (status !== 0) throw new Error(`the journal could not be written: ${stderr}`);

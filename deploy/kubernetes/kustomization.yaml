@@ -1,7 +1,7 @@
 # Pin the image to the digest of the one that you have built, as shown below and in your environment.yaml.
 #
-# firedrill in the cluster: one scheduler, with no more rights than its lock and its watchdog need. Take it as a base, put your
-# own gameday.yaml and environment.yaml in place of those in config/, and bind to the service account what your drills need:
+# firedrill in the cluster: one scheduler, with no more rights than its lock and its watchdog need. Use it as a base, replace the
+# gameday.yaml and environment.yaml in config/ with your own, and bind the service account to the roles that your drills need:
 #
 #   firedrill permissions <drills> --only kubernetes
 #

@@ -1,4 +1,4 @@
-# What drills need comes on top of these (firedrill permissions): to see where it stands itself, in the cluster; in its own namespace the
+# What drills need comes on top of these (firedrill permissions): in the cluster, finding out where it runs; in its own namespace, the
 # lock, the watchdog's Job, and the undo records that the two share.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

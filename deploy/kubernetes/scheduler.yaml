@@ -3,7 +3,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata: { name: firedrill, namespace: firedrill }
 spec:
-  # One, and never two for a moment: the second would refuse, as the state is the first one's.
+  # Never two, even briefly: the second would refuse to start, as the first holds the state.
   replicas: 1
   strategy: { type: Recreate }
   selector: { matchLabels: { app.kubernetes.io/name: firedrill } }
@@ -13,14 +13,14 @@ spec:
       annotations: { cluster-autoscaler.kubernetes.io/safe-to-evict: 'false', karpenter.sh/do-not-disrupt: 'true' }
     spec:
       serviceAccountName: firedrill
-      # Ending it undoes what is broken.
+      # On termination it undoes what is broken.
       terminationGracePeriodSeconds: 1800
       securityContext: { runAsNonRoot: true, runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532, seccompProfile: { type: RuntimeDefault } }
       containers:
         - name: firedrill
           image: registry.invalid/firedrill:0.1.0
           args: [gameday, schedule, /etc/firedrill/gameday.yaml, --env, /etc/firedrill/environment.yaml, --state, /var/lib/firedrill/state, --out, /var/lib/firedrill/runs]
-          # By these it knows where it stands, and refuses to hit its own pod, node and zone.
+          # These tell it where it runs, so that it refuses to hit its own pod, node and zone.
           env:
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }

@@ -11,13 +11,13 @@ interface Name {
 }
 
 /**
- * The types that a program sees which imports firedrill, with nothing else that the compiler wrote down: rooms are asked past their
- * doors, which name all that is in them. Those of zod come along, as schemas have types of its.
+ * The types that a program importing firedrill sees, without the compiler's other output: imports bypass the rooms'
+ * doors, which export everything in them. zod's types are included, as the schemas use them.
  *
  * @param folder with the compiler's declarations
  * @param entry the file that is imported, in there
  * @param zod the folder of that package
- * @returns the texts by their places below the folder
+ * @returns the texts by their paths below the folder
  */
 export function declarations(folder: string, entry: string, zod: string): Map<string, string> {
   const found = new Map<string, string>();
@@ -29,7 +29,7 @@ export function declarations(folder: string, entry: string, zod: string): Map<st
     const led = isOfZod ? text.replaceAll('../locales/index.js', '../locales/en.js') : pastDoors(text, folder, file);
     found.set(file, led.replaceAll(anyImport, (_, quote: string, from: string) => {
       if (from.startsWith('node:')) return `${quote}${from}${quote}`;
-      if (!from.startsWith('.') && from !== 'zod') throw new Error(`the types of ${file} are made of those of ${from}, which nobody has who imports firedrill`);
+      if (!from.startsWith('.') && from !== 'zod') throw new Error(`the types of ${file} depend on those of ${from}, which firedrill's users don't have`);
       const to = from === 'zod' ? 'zod/index.d.ts' : join(dirname(file), declared(from));
       follow(to);
       return `${quote}${relativeTo(file, to)}${quote}`;
@@ -39,7 +39,7 @@ export function declarations(folder: string, entry: string, zod: string): Map<st
   return found;
 }
 
-/** Each name from where it is declared. */
+/** Imports each name from where it is declared. */
 function pastDoors(text: string, folder: string, file: string): string {
   return text.replaceAll(statement, (_, word: string, type = '', names: string, from: string) =>
     namesIn(names).map(({ name, as }) => {

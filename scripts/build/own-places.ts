@@ -2,10 +2,10 @@ import { readFileSync } from 'node:fs';
 import { dirname, relative } from 'node:path';
 import type { Plugin } from 'esbuild';
 
-/** Stands for the way from a joined file up to the folder that has them all. */
+/** A placeholder for the path from a bundled file up to the bundle's root. */
 const up = '<up>/';
 
-/** A source that asks where it is, and is joined with others, is told the place that it would have on its own. */
+/** A bundled source that asks for its own location gets the one that it would have unbundled. */
 export const ownPlaces = (root: string): Plugin => ({
   name: 'own-places',
   setup({ onLoad }) {
@@ -21,11 +21,11 @@ export const ownPlaces = (root: string): Plugin => ({
   },
 });
 
-/** What a source asks of packages with a `require` of its own is joined, too. */
+/** Packages that a source loads with its own `require` are bundled, too. */
 const joinedRequire = (text: string): string =>
   text.replace(/^const require = createRequire\(createRequire\(.+$/m, '').replace(/createRequire\(import\.meta\.url\)\((?=')/, 'await import(');
 
-/** @param file where the joined text will be, below the folder that has them all */
+/** @param file where the bundled text will be, below the bundle's root */
 export function placed(text: string, file: string): string {
   return text.replaceAll(up, '../'.repeat(file.split('/').length - 1));
 }

@@ -10,7 +10,7 @@ const isBuiltIn = new Set(builtinModules);
 const builtIn = (path: string): string | undefined => [path.replace(/^node:/, ''), path].find((name) => isBuiltIn.has(name));
 
 /**
- * How packages are taken in: of each only what is used, and with nothing that they would look for beside themselves.
+ * How packages are bundled: only what is used of each, and without any files that they would look for next to themselves.
  *
  * @param root the checkout
  */
@@ -19,7 +19,7 @@ export const packages = (root: string): Plugin => ({
   setup({ onResolve, onLoad, resolve }) {
     const require = createRequire(join(root, 'package.json'));
 
-    // Modules of Node's own are loaded where something uses them; `require` would not be there.
+    // Node's built-in modules are loaded where something uses them; `require` would not exist.
     onResolve({ filter: /^(node:)?[a-z][\w/]*$/ }, ({ path, kind }) => {
       const name = builtIn(path);
       if (name === undefined) return null;
@@ -27,18 +27,18 @@ export const packages = (root: string): Plugin => ({
     });
     onLoad({ filter: /./, namespace: 'built-in' }, ({ path }) => ({ contents: `module.exports = process.getBuiltinModule(${JSON.stringify(path)});` }));
 
-    // The one that reads and writes text, without what it has for Node's streams.
+    // The browser build, which reads and writes text, without support for Node's streams.
     onResolve({ filter: /^yaml$/ }, () => ({ path: join(root, 'node_modules/yaml/browser/dist/index.js') }));
     // zod's messages in fifty languages; this program speaks one.
     onResolve({ filter: /^\.\.\/locales\/index\.js$/ }, ({ resolveDir }) => ({ path: join(resolveDir, '../locales/en.js') }));
 
-    // Its program for the machine of WebAssembly, as text in place of a file beside it.
+    // Its WebAssembly module, inlined instead of read from a file next to it.
     onResolve({ filter: /^@platformatic\/wasm-utils$/ }, ({ kind, resolveDir }) => resolve('@platformatic/wasm-utils/bundled', { kind, resolveDir }));
 
     // And of the rest what is used, without its registries of schemas.
     onResolve({ filter: /^\.\.?\/.+\.js$/ }, ({ path, importer, resolveDir }) => (importer.includes('/@platformatic/kafka/dist/') ? { path: join(resolveDir, path), sideEffects: false } : null));
 
-    // What is loaded later comes with the names that the sources know of it: AWS's clients have hundreds of commands more, and
+    // Lazily loaded packages export only the names that the sources use: AWS's clients have hundreds more commands, and
     // CommonJS would come without any.
     let words: ReadonlySet<string> | undefined;
     onResolve({ filter: /^(@aws-sdk\/client-.+|@aws-sdk\/core\/protocols|@grpc\/grpc-js|etcd3)$/ }, ({ path, kind }) => (kind === 'dynamic-import' ? { path, namespace: 'used', sideEffects: false } : null));
@@ -49,7 +49,7 @@ export const packages = (root: string): Plugin => ({
       return { contents: `export { ${used.join(', ')} } from ${JSON.stringify(path)};`, resolveDir: root };
     });
 
-    // And of their messages those that these commands need: by a key that has to be computed none could be left out.
+    // And only the schemas that these commands need: with a computed key, none could be left out.
     onLoad({ filter: /\/@aws-sdk\/.+\/schemas\/schemas_\d+\.js$/ }, ({ path }) => {
       const text = readFileSync(path, 'utf8');
       const names = new Map([...text.matchAll(/^const (\w+) = (".*");$/gm)].map(([, name = '', value = '']) => [name, value]));
@@ -58,7 +58,7 @@ export const packages = (root: string): Plugin => ({
       return { contents: path.includes('/client-elastic-load-balancing-v2/') ? contents.replaceAll(/^n0_registry\.registerError\(.+\);$/gm, '') : contents };
     });
 
-    // As kubernetes-library.ts leads the library's files in a checkout.
+    // As kubernetes-library.ts redirects the library's imports in a checkout.
     onResolve({ filter: new RegExp(`^(${Object.keys(led).join('|')})$`) }, ({ path, importer }) => {
       const [, file] = /\/@kubernetes\/client-node\/dist\/(.+)$/.exec(importer) ?? [];
       const less = led[path]!;
@@ -68,7 +68,7 @@ export const packages = (root: string): Plugin => ({
       pluginData !== 'resolved' && importer.endsWith('/kubernetes-transports.ts') ? resolve(path, { kind, resolveDir: dirname(require.resolve('@kubernetes/client-node')), pluginData: 'resolved' }) : null,
     );
 
-    // It would read its messages from files beside it, which takes longer than all else that it does at its start.
+    // It would read its protobuf messages from files next to it, which takes longer than the rest of its start-up.
     onLoad({ filter: /\/etcd3\/lib\/connection-pool\.js$/ }, ({ path }) => {
       const messages = etcdMessages(join(dirname(path), '../proto/rpc.proto'));
       return { contents: replaced(readFileSync(path, 'utf8'), 'loadSync)(`${__dirname}/../proto/rpc.proto`', `fromJSON)(${JSON.stringify(messages)}`) };
@@ -81,8 +81,8 @@ export function etcdMessages(file: string): protobuf.INamespace {
   return new protobuf.Root().loadSync(file, { keepCase: true }).toJSON();
 }
 
-/** @throws when a new version of what is changed has no such place any more */
+/** @throws when a new version of the patched package no longer contains the text */
 function replaced(text: string, from: string, to: string): string {
-  if (!text.includes(from)) throw new Error(`nothing says ${from} any more: see what does it now`);
+  if (!text.includes(from)) throw new Error(`the text ${from} was not found: check what replaced it`);
   return text.replace(from, () => to);
 }

@@ -24,10 +24,10 @@ interface Installed extends Omit<Manifest, 'name'> {
 export function softwareBill(root: string, folders: readonly string[]): string {
   const read = <T>(file: string): T => JSON.parse(readFileSync(join(root, file), 'utf8')) as T;
   const own = read<Manifest & { devDependencies: object }>('package.json');
-  // What npm writes down of what it has installed.
+  // npm's record of what it has installed.
   const { packages } = read<{ packages: Readonly<Record<string, Installed>> }>('node_modules/.package-lock.json');
   const refOf = (folder: string): string => `${nameOf(folder)}@${packages[folder]!.version}`;
-  /** Of what a package asks for, that which is here, as Node would find it. */
+  /** A package's dependencies that are in the bundle, resolved as Node would. */
   const askedBy = (folder: string, names: object): string[] =>
     Object.keys(names).flatMap((name) => {
       for (let above = folder; ; above = above.slice(0, above.lastIndexOf('node_modules/'))) {
@@ -45,7 +45,7 @@ export function softwareBill(root: string, folders: readonly string[]): string {
     dependencies: [[`${own.name}@${own.version}`, askedBy('', own.devDependencies)] as const, ...links].map(([ref, dependsOn]) => ({ ref, dependsOn })),
   };
   const digest = createHash('sha256').update(JSON.stringify(bom)).digest('hex');
-  // A UUID of version 8: made of what it names.
+  // A UUID of version 8: derived from the content.
   const serialNumber = `urn:uuid:${digest.slice(0, 8)}-${digest.slice(8, 12)}-8${digest.slice(13, 16)}-a${digest.slice(17, 20)}-${digest.slice(20, 32)}`;
   const head = { $schema: 'http://cyclonedx.org/schema/bom-1.5.schema.json', bomFormat: 'CycloneDX', specVersion: '1.5', serialNumber, version: 1 };
   return `${JSON.stringify({ ...head, ...bom }, null, 2)}\n`;

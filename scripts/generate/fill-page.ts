@@ -11,9 +11,9 @@ const begin = (name: string): string => `<!-- ${name}: made by npm run generate 
 const end = (name: string): string => `<!-- end of ${name} -->\n`;
 
 /**
- * Writes the parts into a page. What stands between them is left as it is.
+ * Writes the parts into a page. The text between them is left as it is.
  *
- * @throws Error when the page lacks a part that is not a section, or has one that nothing makes
+ * @throws Error when the page lacks a part that is not a section, or has one that nothing generates
  */
 export function fillPage(page: string, parts: readonly Part[]): string {
   const known = new Set(parts.map(({ name }) => name));

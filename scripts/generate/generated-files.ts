@@ -7,7 +7,7 @@ import { fillPage } from './fill-page.ts';
 import { referenceParts } from './reference-parts.ts';
 
 /**
- * All files that are made from the code, in whole or in part, as they should be.
+ * All files that are generated from the code, in whole or in part, as they should be.
  *
  * @param root of the checkout
  */

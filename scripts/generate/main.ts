@@ -1,4 +1,4 @@
-// Writes all files that are made from the code: schema/ and the reference parts of docs/.
+// Writes all files that are generated from the code: schema/ and the reference parts of docs/.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { generatedFiles } from './generated-files.ts';

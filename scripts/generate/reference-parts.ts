@@ -14,7 +14,7 @@ import { saidOnce, type Shared } from './said-once.ts';
 
 type Named<T> = readonly [name: string, kind: T];
 
-/** The parts of the documentation that are made from the code, by the page that has them. */
+/** The parts of the documentation that are generated from the code, by the page that has them. */
 export function referenceParts({ faults, probes }: Kinds): Readonly<Record<string, readonly Part[]>> {
   const selectKeys = keysOf(fileJsonSchema(selectSchema, ''));
   const processKeys = ownKeys(faults['process-pause']!).flatMap((key) => (key.name.startsWith('process.') ? [{ ...key, name: key.name.replace('process.', '') }] : []));
@@ -39,7 +39,7 @@ export function referenceParts({ faults, probes }: Kinds): Readonly<Record<strin
           ['Kubernetes', forecastRights.kubernetes.join(', ')],
           ['AWS', forecastRights.iam.map(code).join(', ')],
           ['etcd', "the member list and each member's status"],
-          ['NATS', 'the names of streams, and what each tells of itself: `$JS.API.STREAM.NAMES`, `$JS.API.STREAM.INFO.*`'],
+          ['NATS', "the names of streams, and each one's details: `$JS.API.STREAM.NAMES`, `$JS.API.STREAM.INFO.*`"],
           ['Kafka', '`Describe` and `DescribeConfigs` on topics'],
         ]),
       },

@@ -1,14 +1,14 @@
 import type { Key } from '../../scenarios/keys.ts';
 import { code } from './markdown.ts';
 
-/** Keys that stand under many others, and mean the same there. */
+/** Keys that appear under many others, and mean the same there. */
 export interface Shared {
   readonly keys: readonly Pick<Key, 'name' | 'description'>[];
   /** A link to where they are explained. */
   readonly as: string;
 }
 
-/** The same keys; but one under which only shared keys stand names them, and they are left out. */
+/** The same keys, except that a key with only shared keys under it lists them, and they are left out. */
 export function saidOnce(keys: readonly Key[], shared: readonly Shared[]): Key[] {
   const folded = new Map<string, string>();
   for (const { name, description } of keys) {

@@ -30,7 +30,7 @@ function takesConnections(host: string, signal: AbortSignal): Promise<boolean> {
   });
 }
 
-/** All that can be asked from where drills are measured. Nobody gets to the machines behind the wall. */
+/** Everything that can be reached from where drills are measured. The machines behind the wall can't. */
 export async function doorsOf(world: World): Promise<Door[]> {
   const [{ pods }, instances] = await Promise.all([(await world.kubernetes()).cluster(), (await world.ec2()).instances()]);
   const ofPods = pods.flatMap(({ namespace: place, workload, address, ready }): Door[] => {
@@ -51,9 +51,9 @@ export async function doorsOf(world: World): Promise<Door[]> {
 }
 
 /**
- * How many replicas of each service answer. Who doesn't is asked again until the time is over: on a busy computer an answer may be late.
+ * How many replicas of each service answer. Those that don't are retried until the timeout: on a busy computer an answer may be late.
  *
- * @param what one that can't be asked for it is left out
+ * @param what the check; replicas that don't support it are skipped
  */
 export async function countAnswers(doors: readonly Door[], what: 'works' | 'reachesOthers', withinMs: number): Promise<Map<string, number>> {
   const until = performance.now() + withinMs;
@@ -71,7 +71,7 @@ export async function countAnswers(doors: readonly Door[], what: 'works' | 'reac
   return counts;
 }
 
-/** Refused, reset or late; anything else is a mistake of this program. */
+/** Refused, reset or late; anything else is a bug in this program. */
 function isSilence(error: unknown): false {
   if (error instanceof Error && (error.name === 'TimeoutError' || error.name === 'AbortError' || error.message === 'fetch failed' || error.message === 'terminated' || 'code' in error)) return false;
   throw error;

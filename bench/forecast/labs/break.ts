@@ -16,7 +16,7 @@ import { Chance } from '../../../test/simulation/chance.ts';
 import type { Claimed } from '../tally.ts';
 import { countAnswers, doorsOf, type Door } from './ask.ts';
 
-/** What was lost, and how many replicas of each service did before and after what they are for. */
+/** What was lost, and how many replicas of each service worked before and after. */
 export interface Broken {
   readonly lost: string;
   readonly cells: readonly { readonly id: string; readonly cell: Claimed['cell']; readonly before: number; readonly left: number }[];
@@ -24,7 +24,7 @@ export interface Broken {
 
 type Service = Forecast['services'][number];
 
-/** A zone may be away for so long before its pods are made again elsewhere. */
+/** How long a zone may be down before its pods are recreated elsewhere. */
 const lookMs = 2_500;
 const wholeWithinMs = 60_000;
 
@@ -49,7 +49,7 @@ async function measure(lost: string, what: 'works' | 'reachesOthers', cellOf: (s
   const deadline = performance.now() + wholeWithinMs;
   let before = await countAnswers(doors, what, lookMs);
   while (!isWhole(before)) {
-    if (performance.now() > deadline) throw new Error(`the lab is not what was forecast: ${JSON.stringify([...before])}`);
+    if (performance.now() > deadline) throw new Error(`the lab is not in the state that was forecast: ${JSON.stringify([...before])}`);
     before = await countAnswers(doors, what, lookMs);
   }
   await lose();
@@ -61,7 +61,7 @@ async function measure(lost: string, what: 'works' | 'reachesOthers', cellOf: (s
   process.stdout.write(`${JSON.stringify({ lost, cells } satisfies Broken)}\n`);
 }
 
-/** It is started again at once, and ended again before it can work. */
+/** It is restarted at once, and killed again before it can work. */
 async function loseDaemon(): Promise<void> {
   const node = chance.of(made.services.flatMap(({ id, withoutMesh }) => (doors.some((door: Door) => door.id === id && door.reachesOthers) ? (withoutMesh?.on ?? []) : [])));
   const { namespace, daemon } = made.mesh!;
@@ -94,7 +94,7 @@ async function loseZone(): Promise<void> {
   await Promise.all(cut.map(({ tie, acl }) => patiently(() => ec2.replaceAclAssociation(tie, acl))));
 }
 
-/** Asks again where AWS gave no answer. */
+/** Retries when AWS doesn't answer. */
 async function patiently<T>(ask: () => Promise<T>, tries = 5): Promise<T> {
   try {
     return await ask();
