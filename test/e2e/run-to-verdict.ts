@@ -24,6 +24,12 @@ const inconclusive = 4;
 const mostTries = 3;
 
 /**
+ * A proxy lets one request at a time wait for an endpoint that hangs. Without retries that request fails, and beside a witness, which asks ten
+ * times as often as the drill, it is nearly always the witness's.
+ */
+const hiddenByWitness = 'mesh-no-retries';
+
+/**
  * Runs a drill beside a witness, on a lab that is whole but for its sabotage, and expects how it ends. A run that can't tell is asked again,
  * and that is printed: where the machine kept the harness waiting it has to say so, and has judged nothing. A wrong verdict
  * is never asked again.
@@ -32,7 +38,8 @@ export async function runToVerdict(exit: number, { lab, runs, drill, sabotage = 
   const args = ['run', drill, '--lab', lab, '--out', runs.path, '--seed', String(catalogueSeed), ...set.flatMap((one) => ['--set', one]), ...options];
   for (let tries = 1; ; tries += 1) {
     for (const one of sabotage) await labSabotage(lab, one, true);
-    const ended = await witnessed({ lab, runs, drill }, () => firedrill(...args));
+    const run = (): Promise<Ended> => firedrill(...args);
+    const ended = await (sabotage.includes(hiddenByWitness) ? run() : witnessed({ lab, runs, drill }, run));
     if (ended.code !== inconclusive || tries === mostTries) return expectEnded(exit, args, ended);
     process.stdout.write(`      ${drill} could not tell, and is run again: ${runs.report().verdict.headline}\n`);
     await labReset(lab);
