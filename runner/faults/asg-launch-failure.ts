@@ -6,18 +6,18 @@ import { alreadyTagged, awsCommand, inTags, liveGroups, waitOutStaleTags, owners
 import { requireToUndo } from './shared/undo-rights.ts';
 
 const template = z.strictObject({ id: z.string(), version: z.string() });
-/** On our template, which is there before the first group is pointed at it. */
+/** Stored on our template, which is created before any group points to it. */
 const left = z.strictObject({ groups: z.array(z.strictObject({ name: z.string(), original: template })) });
 const record = left.extend({
   fault: z.string(),
   lastsMs: z.number(),
-  /** The ids of our launch templates: none before it is made, and left out by journals that don't tell. */
+  /** The ids of our launch templates: empty until it is created, absent from journals that don't record it. */
   own: z.array(z.string()).optional(),
 });
 
-/** Groups that notice a loss, try to launch, and fail: as when a zone has no capacity left. */
+/** Groups notice a loss, try to launch and fail, as when a zone runs out of capacity. */
 export default defineFault({
-  summary: 'makes new launches of Auto Scaling Groups fail',
+  summary: 'makes launches fail in Auto Scaling Groups',
   description: 'Gives the groups a launch template whose spot price is too low.',
   undoneBy: 'restoring the original launch template',
   triesUndo: true,
@@ -35,7 +35,7 @@ export default defineFault({
       'ec2:CreateTags',
       'ec2:DeleteLaunchTemplate',
       'ec2:RunInstances',
-      // To give a group its own template back, where that has an instance profile.
+      // Needed to restore a template that has an instance profile.
       'iam:PassRole',
     ],
   },
@@ -60,11 +60,11 @@ export default defineFault({
       effectWithinMs: launchesWithinMs,
       groups: live.map(({ name }) => name),
       says:
-        `let every launch of ${live.map(({ name }) => shortName(name)).join(', ')} fail: a launch template of our own ` +
-        'that bids less than any price (UpdateAutoScalingGroup, undone with the original template)',
+        `make every launch of ${live.map(({ name }) => shortName(name)).join(', ')} fail, using a temporary launch template ` +
+        'that bids below any spot price (UpdateAutoScalingGroup, undone by restoring the original template)',
       undo: { fault: spec.id, lastsMs: spec.for ?? 0, groups, own: [] },
       objections: [
-        ...without.map(({ name }) => `group ${shortName(name)} launches from no launch template of its own (a launch configuration, or mixed instances); use asg-suspend`),
+        ...without.map(({ name }) => `group ${shortName(name)} does not use a launch template directly (it has a launch configuration or mixed instances); use asg-suspend`),
         ...marked,
         ...noRoomFor('our launch template', undefined, { groups }, world.environment.name),
       ],
@@ -85,20 +85,20 @@ export default defineFault({
     const own = await ec2.createHopelessTemplate({ name: nameFor(fault, run), basics, tags: inTags(ownershipTagsFor(fault, lastsMs, { groups }, context)) }, signal);
     await context.amend({ ...planned, own: [own] });
     for (const group of groups) {
-      // The one before may have taken a while.
+      // The previous group may have taken a while.
       await requireUnchanged([group]);
       await onceVisible(clock, signal, () => autoScaling.setLaunchTemplate(group.name, { id: own, version: '1' }, signal));
     }
   },
 
   leavesTrace: true,
-  /** By the groups' own activities: one that launches nothing meanwhile shows nothing. */
+  /** Reads the groups' scaling activities, so a group that launches nothing shows no effect. */
   async observe({ undo, before }, { world, signal, undoneMs = Infinity }) {
     const groups = record.parse(undo).groups.map(({ name }) => name);
     const known = activitiesSchema.parse(before).failed;
     const failed = (await failedLaunches(await world.autoScaling(), groups, signal)).filter(({ id, startedAtMs }) => !known.includes(id) && startedAtMs <= undoneMs);
     const [first] = failed;
-    if (!first) return [{ id: 'launches', took: false, says: `no launch has failed yet: ${groups.length === 1 ? 'the group has' : 'the groups have'} tried none` }];
+    if (!first) return [{ id: 'launches', took: false, says: `no launch has failed yet: ${groups.length === 1 ? 'the group has' : 'the groups have'} not tried to launch` }];
     return [{ id: 'launches', took: true, says: `a launch of ${shortName(first.group)} failed: ${first.statusMessage ?? first.description}` }];
   },
 
@@ -115,7 +115,7 @@ export default defineFault({
       ],
       context,
     );
-    if (own.length === 0) return 'no launch template of this run was made: every group has kept its own';
+    if (own.length === 0) return 'this run created no launch template: every group still has its own';
     const said = await restoreAll(context, {
       things: groups,
       otherwise: `our launch template ${own.join(', ')} is still in use`,
@@ -127,15 +127,15 @@ export default defineFault({
           const { id, version } = group.launchTemplate ?? {};
           if (id !== undefined && own.includes(id)) return 'ours';
           if (id === original.id && version === original.version) return 'as before';
-          // That of an earlier run is told of from the past.
+          // Stale data: this is the template of an earlier run.
           if ((await notTheirOwn(ec2, [group])).length > 0) return 'between';
-          return { left: `${shortName(name)} was given ${id ?? 'no launch template'} by somebody else: left as it is` };
+          return { left: `${shortName(name)} was switched to ${id ?? 'no launch template'} by someone else: left unchanged` };
         }));
       },
       async restore({ name, original }, looks) {
-        if (looks === 'as before') context.hadEnded?.(`${shortName(name)} was given its launch template back by somebody else`, { isToldLate: true });
+        if (looks === 'as before') context.hadEnded?.(`the launch template of ${shortName(name)} was restored by someone else`, { isToldLate: true });
         await autoScaling.setLaunchTemplate(name, original, signal);
-        return `${shortName(name)} has its launch template back`;
+        return `restored the launch template of ${shortName(name)}`;
       },
     });
     await removeOnceFree(
@@ -143,11 +143,11 @@ export default defineFault({
         ids: own,
         restore: async () => {},
         remove: (id) => ec2.deleteLaunchTemplate(id, signal),
-        otherwise: `our launch template ${own.join(', ')} is still there; delete it by hand`,
+        otherwise: `our launch template ${own.join(', ')} still exists; delete it by hand`,
       },
       context,
     );
-    return [...said, 'our launch template is deleted'].join('; ');
+    return [...said, 'deleted our launch template'].join('; ');
   },
 
   fromTags(fault, things) {
@@ -166,38 +166,38 @@ const activitiesSchema = z.object({ failed: z.array(z.string()) });
 /** A group may take minutes to notice that an instance is gone. */
 const launchesWithinMs = 5 * 60_000;
 
-/** Asked by group: a large account takes long to tell of all together. */
+/** One call per group: listing the activities of a large account is slow. */
 async function failedLaunches(autoScaling: AutoScalingClient, groups: readonly string[], signal?: AbortSignal): Promise<Activity[]> {
   const activities = await Promise.all(groups.map((group) => autoScaling.activities({ group, ...(signal ? { signal } : {}) })));
-  // A launch that fails may also be called cancelled, as is one that was given up for other reasons than our bid.
+  // A failed launch may also be reported as cancelled, but so is one that was abandoned for reasons other than our bid.
   return activities.flat().filter(({ status, description, statusMessage = '' }) => /^Launch/.test(description) && (status === 'Failed' || (status === 'Cancelled' && /spot/i.test(statusMessage))));
 }
 
 /**
- * What somebody has changed since the plan would be lost by an undo, which gives back what the plan has seen.
+ * The undo restores what the plan saw, so it would overwrite any change made since.
  *
- * @throws ExpectedError when a group has another launch template by now
+ * @throws ExpectedError when a group's launch template has changed
  */
 async function requireAsPlanned(groups: z.output<typeof record>['groups'], autoScaling: AutoScalingClient, ec2: Ec2Client, signal: AbortSignal): Promise<void> {
   for (const group of await autoScaling.groups({ names: groups.map(({ name }) => name), signal })) {
     const original = groups.find(({ name }) => name === group.name)?.original;
     const { id, version } = group.launchTemplate ?? {};
     if (!original || (id === original.id && version === original.version)) continue;
-    // That of an earlier fault is told of from the past.
+    // Stale data: this is the template of an earlier fault.
     if ((await notTheirOwn(ec2, [group])).length > 0) continue;
-    throw new ExpectedError(`group ${shortName(group.name)} was given ${id ?? 'no launch template'} since this was planned, and is left as it is: run the drill again`);
+    throw new ExpectedError(`group ${shortName(group.name)} was switched to ${id ?? 'no launch template'} after planning and is left unchanged: run the drill again`);
   }
 }
 
-/** What giving a group its launch template takes, besides changing the group: whoever does that could launch from it himself. */
+/** The extra permission needed to set a group's launch template: the caller must be allowed to launch from it. */
 async function rightToLaunch(ec2: Ec2Client, { id, version }: z.output<typeof template>, signal: AbortSignal): Promise<string> {
   const { profile } = await ec2.launchBasics(id, version, signal);
   return profile === undefined ? `ec2:RunInstances from launch template ${id}` : `iam:PassRole on the role of instance profile ${profile}`;
 }
 
-/** Launch templates that are those of a run, or gone: an undo would leave every launch failing, or could not give them back. */
+/** Launch templates that belong to a run or no longer exist: the undo would leave every launch failing, or could not restore them. */
 async function notTheirOwn(ec2: Ec2Client, groups: readonly Pick<Group, 'name' | 'launchTemplate'>[]): Promise<string[]> {
-  // By their names as well: tags are told of late, and another fault of this very run may have made one a moment ago.
+  // Search by name too: tags show up late, and another fault of this run may have just created one.
   const ours = (await Promise.all([ec2.launchTemplates({ 'tag-key': [ownershipTagKeys.run] }), ec2.launchTemplates({ 'launch-template-name': [`${namePrefix}*`] })])).flat();
   const found = groups.map(async ({ name, launchTemplate }) => {
     if (!launchTemplate) return [];
@@ -206,8 +206,8 @@ async function notTheirOwn(ec2: Ec2Client, groups: readonly Pick<Group, 'name' |
     const own = ours.filter((one) => one.id === id);
     const marked = own.map(({ tags }) => alreadyTagged(what, tags)).find((text) => text !== undefined);
     if (marked !== undefined) return [marked];
-    if (own[0]) return [`${what} is ${own[0].name}, which a fault has made for as long as it lasts: end that first`];
-    return (await isThere(ec2, id, version)) ? [] : [`${what} is not there in version ${version}, so that nobody could give it back; where a run has just ended, AWS still reports an old state: try again in some minutes`];
+    if (own[0]) return [`${what} is ${own[0].name}, a temporary template of another fault: end that fault first`];
+    return (await isThere(ec2, id, version)) ? [] : [`${what} has no version ${version}, so it could not be restored; if a run has just ended, AWS may still be reporting stale data: try again in a few minutes`];
   });
   return (await Promise.all(found)).flat();
 }
@@ -224,7 +224,7 @@ async function isThere(ec2: Ec2Client, template: string, version: string): Promi
 
 const namePrefix = 'firedrill-';
 
-/** By which it is found where its tags aren't told of yet. */
+/** Lets us find the template before its tags are visible. */
 function nameFor(fault: string, run: FaultContext['run']): string {
   return `${namePrefix}${run.id}-${fault}`.replaceAll(/[^\w.()/-]/g, '_').slice(0, 128);
 }

@@ -8,7 +8,7 @@ type Process = (typeof processNames)[number];
 
 const processesOf = (settings: unknown): readonly string[] => z.object({ processes: z.array(z.string()) }).parse(settings).processes;
 
-/** Keeps groups from doing their work: what is lost meanwhile stays lost. */
+/** Stops groups from doing their job: instances lost in the meantime are not replaced. */
 export default defineFault<{ processes: readonly Process[] }>({
   summary: 'suspends processes of Auto Scaling Groups, such as Launch',
   undoneBy: 'resuming the processes that it suspended',
@@ -41,7 +41,7 @@ export default defineFault<{ processes: readonly Process[] }>({
       settings: { processes: spec.processes },
       undo,
       objections: [
-        ...(changes ? [] : [`${spec.processes.join(', ')} of ${names} is suspended already: nothing would change`]),
+        ...(changes ? [] : [`${spec.processes.join(', ')} of ${names} is already suspended: nothing would change`]),
         ...marked,
         ...noRoomToSuspend(live, spec.processes, world.environment),
       ],

@@ -12,32 +12,32 @@ import { podNames } from './shared/pod-killing.ts';
 import { readPod, seenToEnd } from './shared/pod-sightings.ts';
 
 const podRefs = z.array(z.strictObject({ namespace: z.string(), name: z.string(), uid: z.string() }));
-/** On the object. */
+/** Stored on the object. */
 const left = z.strictObject({ chaos: z.enum(chaosKinds) });
 const record = left.extend({ fault: z.string(), lastsMs: z.number(), namespace: z.string(), pods: podRefs, peers: podRefs, spec: z.record(z.string(), z.unknown()) });
 
-/** What firedrill says itself, so that it is what its guard has counted. */
+/** Keys that firedrill sets itself, so that the fault hits exactly what the guard counted. */
 const ownKeys = ['selector', 'mode', 'value', 'target', 'duration', 'scheduler', 'remoteCluster'];
 const peerSchema = selectSchema.pick({ namespace: true, labels: true, owner: true, names: true, pick: true });
 
-/** How long the controller may take to inject all, and how much longer than a fault lasts it recovers by itself. */
+/** How long the controller may take to inject everything, and how long after the fault's duration it recovers on its own. */
 const injectsWithinMs = 60_000;
 const graceMs = 2 * 60_000;
 const lookAgainMs = 500;
 
-/** Chaos of which others have the means, with a verdict of ours. */
+/** Chaos Mesh injects the fault; firedrill gives the verdict. */
 export default defineFault<{ chaos: ChaosKind; spec: Record<string, unknown>; peers?: z.output<typeof peerSchema> }>({
-  summary: 'has Chaos Mesh break pods, by any of its kinds of chaos',
-  description: 'Needs Chaos Mesh 2 in the cluster. If firedrill and its watchdog are gone, Chaos Mesh ends it two minutes after its time.',
+  summary: 'breaks pods with any kind of Chaos Mesh experiment',
+  description: 'Needs Chaos Mesh 2 in the cluster. If firedrill and its watchdog both die, Chaos Mesh ends the fault two minutes after it was due to end.',
   undoneBy: 'deleting the object and waiting until Chaos Mesh has recovered every pod',
   example: { chaos: 'NetworkChaos', spec: { action: 'delay', delay: { latency: '200ms' } }, for: '2m', select: { namespace: 'shop', owner: 'deployment/web', pick: 1 } },
   schema: z.strictObject({
     chaos: z.enum(chaosKinds).describe('The kind of object'),
     spec: z
       .record(z.string(), z.unknown())
-      // That of HTTPChaos is no selection, but a word: requests or responses.
-      .refine((spec) => ownKeys.every((key) => !(key in spec) || (key === 'target' && typeof spec[key] === 'string')), { error: `leave out ${ownKeys.join(', ')}: select, peers and for say that` })
-      .describe('Its `spec`, as Chaos Mesh documents it, without what `select`, `peers` and `for` say'),
+      // In HTTPChaos, `target` is not a selector but a string: requests or responses.
+      .refine((spec) => ownKeys.every((key) => !(key in spec) || (key === 'target' && typeof spec[key] === 'string')), { error: `leave out ${ownKeys.join(', ')}: use select, peers and for instead` })
+      .describe('Its `spec`, as Chaos Mesh documents it, without the keys that `select`, `peers` and `for` replace'),
     peers: peerSchema.optional().describe('For `NetworkChaos`: only between the selected pods and these; `target` in Chaos Mesh'),
   }),
   selects: podSelects,
@@ -58,11 +58,11 @@ export default defineFault<{ chaos: ChaosKind; spec: Record<string, unknown>; pe
     const action = typeof spec.spec['action'] === 'string' ? ` (${spec.spec['action']})` : '';
     return {
       targets: [...picked, ...peers].map(targetOf),
-      says: `have Chaos Mesh make ${spec.chaos}${action} for ${podNames(picked)}${peers.length > 0 ? `, between them and ${podNames(peers)}` : ''} (undone: deleted, and recovered by Chaos Mesh)`,
+      says: `have Chaos Mesh inject ${spec.chaos}${action} into ${podNames(picked)}${peers.length > 0 ? `, between them and ${podNames(peers)}` : ''} (undone by deleting the object, so that Chaos Mesh recovers the pods)`,
       undo: { fault: spec.id, lastsMs, chaos: spec.chaos, namespace, pods: picked.map(refOf), peers: peers.map(refOf), spec: spec.spec },
       waitsMs: injectsWithinMs,
       objections: [
-        ...(spec.peers && spec.chaos !== 'NetworkChaos' ? [`peers go only with NetworkChaos, and this is ${spec.chaos}`] : []),
+        ...(spec.peers && spec.chaos !== 'NetworkChaos' ? [`peers only works with NetworkChaos, not with ${spec.chaos}`] : []),
         ...(await inTheWay(await world.kubernetes(), spec.chaos, [...picked, ...peers])),
       ],
     };
@@ -72,12 +72,12 @@ export default defineFault<{ chaos: ChaosKind; spec: Record<string, unknown>; pe
     const known = record.parse(undo);
     const { fault, lastsMs, chaos, spec } = known;
     const client = await context.world.kubernetes();
-    // Chaos Mesh knows pods by their names, and another may have one by now.
+    // Chaos Mesh selects pods by name, and a new pod may have taken a name since planning.
     const [pods, peers] = [await stillThere(known.pods, client, context), await stillThere(known.peers, client, context)];
     context.spare([...known.pods, ...known.peers].filter((pod) => !pods.includes(pod) && !peers.includes(pod)).map(({ uid }) => uid), 'it is gone');
     if (pods.length === 0) return;
-    // Without any, it would be between them and everybody.
-    if (known.peers.length > 0 && peers.length === 0) throw new Error('none of the peers is there any more');
+    // Without a target, the chaos would apply to all of their traffic.
+    if (known.peers.length > 0 && peers.length === 0) throw new Error('none of the peers exists any more');
     const ref = refFor(known, context);
     const object = {
       apiVersion: chaosVersion,
@@ -94,7 +94,7 @@ export default defineFault<{ chaos: ChaosKind; spec: Record<string, unknown>; pe
       try {
         await patiently(context, () => client.create(ref.resource, ref.namespace, object, { signal: context.signal }));
       } catch (error) {
-        // One of the tries before may have been heard.
+        // An earlier attempt may have succeeded.
         const there = isConflict(error) ? await client.find(ref, { signal: context.signal }) : undefined;
         if (!there || !isOwn(there, fault, context)) throw error;
       }
@@ -103,7 +103,7 @@ export default defineFault<{ chaos: ChaosKind; spec: Record<string, unknown>; pe
     });
   },
 
-  /** What the controller says of each pod, and whether it is still that pod. */
+  /** What the controller reports for each pod, and whether it is still the same pod. */
   async observe({ targets, undo }, context) {
     const known = record.parse(undo);
     if (kills(known)) return seenToEnd(targets, context);
@@ -114,7 +114,7 @@ export default defineFault<{ chaos: ChaosKind; spec: Record<string, unknown>; pe
         const { id, name } = target;
         if (!(await readPod(target, context))) return { id, took: false, inForce: true, says: `${name} is gone` };
         const phase = chaos && phaseOf(chaos, target);
-        return { id, took: phase?.isInjected ?? false, says: `Chaos Mesh says of ${name}: ${phase?.says ?? 'nothing'}` };
+        return { id, took: phase?.isInjected ?? false, says: `Chaos Mesh reports for ${name}: ${phase?.says ?? 'nothing'}` };
       }),
     );
   },
@@ -132,17 +132,17 @@ export default defineFault<{ chaos: ChaosKind; spec: Record<string, unknown>; pe
     if (!own && (await client.find(ref, { signal }))) throw new Error(withoutMarks(what));
     if (!kills(known)) await tellGone(known.pods, client, context);
     if (!own) {
-      if (!kills(known)) context.hadEnded?.(`${what} was deleted by somebody else`);
-      return `nothing to delete: there is no ${known.chaos} of this run`;
+      if (!kills(known)) context.hadEnded?.(`${what} was deleted by someone else`);
+      return `nothing to delete: this run has no ${known.chaos}`;
     }
     const uid = own.metadata?.uid ?? '';
     await client.remove(ref, uid, { signal });
-    // It goes when its controller has recovered the last pod, and not before.
+    // The object only disappears once the controller has recovered the last pod.
     for (;;) {
       const chaos = await findChaos(client, ref, context);
       if (chaos?.metadata.uid !== uid) return `deleted ${what}, and Chaos Mesh has recovered its pods`;
-      if (isForced(chaos)) throw new Error(`somebody makes Chaos Mesh forget ${what} without recovering: ${stillOpen(chaos, 'Not Injected')}; restart these pods`);
-      context.awaits?.(`${what} is deleted, and Chaos Mesh has not recovered it: ${stillOpen(chaos, 'Not Injected') || 'it says nothing'}; look whether its controller runs`);
+      if (isForced(chaos)) throw new Error(`someone forced Chaos Mesh to drop ${what} without recovering: ${stillOpen(chaos, 'Not Injected')}; restart these pods`);
+      context.awaits?.(`${what} is deleted, but Chaos Mesh has not recovered it: ${stillOpen(chaos, 'Not Injected') || 'it reports nothing'}; check that its controller is running`);
       await clock.sleep(lookAgainMs, signal);
     }
   },
@@ -167,12 +167,12 @@ function refOf({ namespace, name, uid }: Pod): PodRef {
   return { namespace, name, uid };
 }
 
-/** `PodChaos` that ends the pods themselves: nothing of it is left to recover. */
+/** `PodChaos` that kills the pods, leaving nothing to recover. */
 function kills({ chaos, spec }: { readonly chaos: ChaosKind; readonly spec: Readonly<Record<string, unknown>> }): boolean {
   return chaos === 'PodChaos' && spec['action'] === 'pod-kill';
 }
 
-/** The pods answer nobody meanwhile. Between them and some others, or one way only, the rest gets through. */
+/** Whether the pods stop answering entirely. A partition from specific peers, or in one direction, lets other traffic through. */
 function silences({ chaos, spec, peers }: { readonly chaos: ChaosKind; readonly spec: Readonly<Record<string, unknown>>; readonly peers?: object | undefined }): Pick<Target, 'silenced' | 'isCutOff'> {
   if (chaos === 'PodChaos' && spec['action'] === 'pod-failure') return { silenced: true };
   const isFromAll = peers === undefined && spec['target'] === undefined && spec['externalTargets'] === undefined;
@@ -197,7 +197,7 @@ async function stillThere(pods: readonly PodRef[], client: KubernetesClient, con
 
 async function tellGone(pods: readonly PodRef[], client: KubernetesClient, context: FaultContext): Promise<void> {
   const there = await stillThere(pods, client, context);
-  for (const pod of pods) if (!there.includes(pod)) context.notAsBefore?.(`pod ${pod.name} is not there any more`);
+  for (const pod of pods) if (!there.includes(pod)) context.notAsBefore?.(`pod ${pod.name} no longer exists`);
 }
 
 async function findChaos(client: KubernetesClient, ref: ObjectRef, { signal }: Pick<FaultContext, 'signal'>): Promise<ChaosObject | undefined> {
@@ -205,7 +205,7 @@ async function findChaos(client: KubernetesClient, ref: ObjectRef, { signal }: P
   return object && readChaos(object);
 }
 
-/** Other objects of that kind that are at work on these pods: recovering one would recover both. And whether there is a Chaos Mesh at all. */
+/** Objects if Chaos Mesh is missing, or if another object of this kind is active on these pods: recovering one would recover both. */
 async function inTheWay(client: KubernetesClient, chaos: ChaosKind, pods: readonly Pod[]): Promise<string[]> {
   const objections: string[] = [];
   for (const namespace of new Set(pods.map((pod) => pod.namespace))) {
@@ -213,17 +213,17 @@ async function inTheWay(client: KubernetesClient, chaos: ChaosKind, pods: readon
       const others = await client.all<KubernetesObject, { name: string; object: ChaosObject }>(chaosResource(chaos), { namespace }, (object) => ({ name: object.metadata?.name ?? '', object: readChaos(object) }));
       for (const { name, object } of others) {
         const busy = pods.filter((pod) => phaseOf(object, pod)?.says.startsWith('Injected'));
-        if (busy.length > 0) objections.push(`${chaos} ${name} in ${namespace} is at work on ${podNames(busy)}; delete it, or wait until it is over`);
+        if (busy.length > 0) objections.push(`${chaos} ${name} in ${namespace} is already active on ${podNames(busy)}; delete it, or wait until it ends`);
       }
     } catch (error) {
       if (!isGone(error)) throw error;
-      return [`this cluster knows no ${chaos}; install Chaos Mesh 2, or use a fault of firedrill's own`];
+      return [`this cluster has no ${chaos} resource; install Chaos Mesh 2, or use a built-in fault`];
     }
   }
   return objections;
 }
 
-/** @throws Error with what the controller says when it takes too long; the reason of the signals */
+/** @throws Error with the controller's status on timeout; the abort reason of either signal */
 async function untilInjected(client: KubernetesClient, ref: ObjectRef, { clock, signal, stopping }: Pick<FaultContext, 'clock' | 'signal' | 'stopping'>): Promise<void> {
   const untilMs = clock.now() + injectsWithinMs;
   for (;;) {
@@ -231,8 +231,8 @@ async function untilInjected(client: KubernetesClient, ref: ObjectRef, { clock, 
     if (chaos && isAllInjected(chaos)) return;
     stopping?.throwIfAborted();
     if (clock.now() >= untilMs) {
-      const open = chaos ? stillOpen(chaos, 'Injected') || 'it has selected no pod; look whether its controller runs and may work in this namespace' : 'the object is gone';
-      throw new Error(`Chaos Mesh has not injected all within ${time(injectsWithinMs)}: ${open}`);
+      const open = chaos ? stillOpen(chaos, 'Injected') || 'it selected no pods; check that its controller is running and allowed to work in this namespace' : 'the object is gone';
+      throw new Error(`Chaos Mesh did not finish injecting within ${time(injectsWithinMs)}: ${open}`);
     }
     await clock.sleep(lookAgainMs, signal);
   }

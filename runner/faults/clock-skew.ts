@@ -14,11 +14,10 @@ const usualMs = 5 * 60_000;
 const skewMs = ({ ahead = usualMs, behind }: Skew): number => (behind === undefined ? ahead : -behind);
 
 /**
- * Times in hundredths of a second, as /proc/uptime has them. That goes on evenly whoever sets the clock: what is between the two is the
- * clock. `offset` sets `is` to that, `set_clock` makes it so. Each tries again when it was kept waiting in between, and is content with
- * less each time.
+ * Times are in hundredths of a second, as in /proc/uptime. Uptime is unaffected by clock changes, so the clock is measured as its offset from
+ * uptime. `offset` stores that in `is`, and `set_clock` sets it. Both retry with a wider tolerance if they were delayed midway.
  *
- * The `date` of busybox knows whole seconds alone: the next one is awaited.
+ * The `date` of busybox only has whole seconds, so they wait for the next one.
  */
 const clockLibrary = `
 up() { read -r up rest < /proc/uptime; up=\${up%.*}\${up#*.}; }
@@ -55,26 +54,26 @@ set_clock() {
   return 1
 }`;
 
-/** Daemons that set a clock, as the kernel shortens their names. */
+/** Time daemons, with their names truncated as the kernel does. */
 const keepers = 'systemd-timesyn | chronyd | ntpd | openntpd | ptp4l | phc2sys';
 
-/** The clock of a machine, as one that nobody has set for long, or that somebody has set wrong. */
+/** A machine's clock has drifted, or was set wrong. */
 export default changesMachines<Skew>({
-  summary: 'sets the clock of machines ahead or behind',
-  description: 'Time synchronisation is stopped meanwhile. What is due at a time, such as jobs of cron, runs when the clock passes it.',
-  undoneBy: 'setting it right by the time that has passed since',
+  summary: 'sets the clock of machines forward or back',
+  description: 'Time synchronisation is stopped during the fault. Scheduled work, such as cron jobs, runs when the clock passes its time.',
+  undoneBy: 'setting the clock back to the correct time',
   example: { behind: '10m', for: '1m', select: { role: 'etcd', pick: 1 } },
   schema: z.strictObject({
-    ahead: positiveDuration.optional().describe('How far it is set ahead; by default `5m`'),
-    behind: positiveDuration.optional().describe('How far it is set behind, in place of `ahead`'),
+    ahead: positiveDuration.optional().describe('How far to set it forward; defaults to `5m`'),
+    behind: positiveDuration.optional().describe('How far to set it back, instead of `ahead`'),
   }),
 
   scripts: (skew) => ({
-    // The number is that of the kernel's own first namespace: in any other one is in a container.
+    // This is the id of the kernel's initial PID namespace; any other id means a container.
     check: `
-[ "$(readlink /proc/self/ns/pid)" = 'pid:[4026531836]' ] || echo 'refused: it is a container, and has the clock of its host: select that'
+[ "$(readlink /proc/self/ns/pid)" = 'pid:[4026531836]' ] || echo 'refused: it is a container and shares the clock of its host: select the host'
 caps=$(sed -n 's/^CapEff:[^0-9a-f]*//p' /proc/self/status)
-[ $((0x$caps >> 25 & 1)) = 1 ] || echo 'refused: may not set the clock: log in as root, or as one that sudo asks no password'`,
+[ $((0x$caps >> 25 & 1)) = 1 ] || echo 'refused: not allowed to set the clock: log in as root, or as a user with passwordless sudo'`,
 
     begin: `${identityLibrary}${clockLibrary}
 keepers() {
@@ -90,7 +89,7 @@ for pid in $(keepers); do
     systemctl stop "$unit"
   fi
 done
-# Those that were started by hand, or by something else.
+# Daemons that systemd did not start.
 for pid in $(keepers); do
   echo "$pid $(started "$pid")" >> frozen
   kill -STOP "$pid"
@@ -103,18 +102,18 @@ set_clock "$((is + ${Math.round(skewMs(skew) / 10)}))"`,
 if [ -e clock ]; then set_clock "$(cat clock)" || exit 1; fi
 if [ -e frozen ]; then while read -r pid since; do is_same "$pid" "$since" && kill -CONT "$pid"; done < frozen; fi
 if [ -e units ]; then systemctl start $(cat units) || exit 1; fi
-echo 'the clock is right again'`,
+echo 'the clock is correct again'`,
 
     seen: `${clockLibrary}
 off=0
 if [ -e "$d/clock" ]; then offset; off=$((is - $(cat "$d/clock"))); fi
-if [ "\${off#-}" -gt ${Math.round(Math.abs(skewMs(skew)) / 20)} ]; then echo "took the clock is $((off / 100)) s off"; else echo 'not the clock is as it was'; fi`,
+if [ "\${off#-}" -gt ${Math.round(Math.abs(skewMs(skew)) / 20)} ]; then echo "took the clock is $((off / 100)) s off"; else echo 'not the clock is unchanged'; fi`,
   }),
 
-  says: (skew, names) => `set the clock of ${names} ${formatDuration(Math.abs(skewMs(skew)))} ${skewMs(skew) < 0 ? 'behind' : 'ahead'} (undone by the machine's own count of time, by itself if need be)`,
+  says: (skew, names) => `set the clock of ${names} ${formatDuration(Math.abs(skewMs(skew)))} ${skewMs(skew) < 0 ? 'behind' : 'ahead'} (undone by resetting it from the uptime, which the machine does itself if necessary)`,
 
   objections({ ahead, behind }) {
     if (ahead !== undefined && behind !== undefined) return ['give ahead or behind, not both'];
-    return (ahead ?? behind ?? usualMs) < 1_000 ? ['the clock has to be off by 1s at least, which is as exact as it is looked at'] : [];
+    return (ahead ?? behind ?? usualMs) < 1_000 ? ['the clock must be off by at least 1s, the precision with which it is checked'] : [];
   },
 });

@@ -8,27 +8,27 @@ import { notBegun, ownershipTagsFor, readLeft, tagsRecord, waitUntil } from '../
 import { anySelects, chooseAny } from './shared/any-targets.ts';
 import { changeKey } from './shared/machine-change.ts';
 
-/** In the mark of a command that was begun. */
+/** Stored in the marker of a command that was started. */
 const left = z.strictObject({
   command: z.string(),
   targets: z.array(z.strictObject({ name: z.string(), id: z.string() })),
-  /** As it was when it was planned, for people: what is run is what the environment file says, and never what a journal does. */
+  /** The undo as planned, for display only: what runs always comes from the environment file, never from a journal. */
   undo: z.string(),
   timeoutMs: z.number(),
 });
 const record = left.extend({ fault: z.string(), lastsMs: z.number(), marks: tagsRecord });
 
-/** A journal has no use for all that a chatty program says. */
+/** Keeps a chatty program from flooding the journal. */
 const mostLines = 500;
 
-/** For what a command takes longer than its own time. */
+/** Extra time on top of a command's own timeout. */
 const graceMs = 30_000;
 
-/** Breaks what only somebody's own program can: fails a database over, cuts the power of a machine, takes a backup back. */
+/** Breaks what only the user's own program can: fails over a database, powers off a machine, restores a backup. */
 export default defineFault<{ run: string }>({
-  summary: 'runs a command that the environment file names',
-  description: 'A drill can only name it: what it runs, and what undoes it, is in `commands` of the environment file.',
-  undoneBy: 'running the undo that the environment file names for it',
+  summary: 'runs a command defined in the environment file',
+  description: 'A drill only names the command. What it runs and how it is undone is defined under `commands` in the environment file.',
+  undoneBy: 'running its undo command from the environment file',
   example: { run: 'power-off', for: '2m', select: { role: 'etcd', pick: 1 } },
   schema: z.strictObject({ run: z.string().min(1).describe('Its name under `commands` in the environment file') }),
   selects: anySelects,
@@ -45,21 +45,21 @@ export default defineFault<{ run: string }>({
     const missing = [command.run, command.undo, command.inForce].map(async (words) => (words ? client.missing({ words, folder: command.folder ?? '.' }) : undefined));
     const objections = [
       ...new Set((await Promise.all(missing)).flatMap((why) => why ?? [])),
-      ...given.flatMap(({ name }) => (name.startsWith('-') && takesTargets(command.run) ? [`${name} begins with a hyphen: a command could take it for an option`] : [])),
-      ...(command.undo && world.environment.watchdog?.job ? ['the watchdog of this environment is a Job in the cluster, which cannot run its undo; leave watchdog.job out'] : []),
+      ...given.flatMap(({ name }) => (name.startsWith('-') && takesTargets(command.run) ? [`${name} starts with a hyphen: the command could mistake it for an option`] : [])),
+      ...(command.undo && world.environment.watchdog?.job ? ['the watchdog of this environment is a Job in the cluster and cannot run the undo command; remove watchdog.job'] : []),
     ];
-    if (objections.length === 0 && (await isInForce(client, command, given))?.took) objections.push(`${spec.run} is in force already: it would show nothing`);
+    if (objections.length === 0 && (await isInForce(client, command, given))?.took) objections.push(`${spec.run} is already in effect: the drill would prove nothing`);
     return {
       targets,
       says: [
         `run ${spec.run}: ${textOf(command.run, given)}`,
-        ...(targets.length > 0 ? [` on ${targets.map(({ name }) => name).join(', ')}`] : ['; what it hits is in no limit, as the environment file does not say it (hits)']),
-        undo === '' ? ' (nothing undoes it)' : ` (undone: ${undo})`,
+        ...(targets.length > 0 ? [` on ${targets.map(({ name }) => name).join(', ')}`] : ['; no limit applies to it, because the environment file does not say what it hits (hits)']),
+        undo === '' ? ' (not undone)' : ` (undone: ${undo})`,
       ].join(''),
       undo: { fault: spec.id, lastsMs: context.lastsMs, command: spec.run, targets: given, undo, timeoutMs: command.timeout, marks: {} },
       waitsMs: command.timeout + graceMs,
       objections,
-      ...(command.inForce ? {} : { unobservable: `whether ${spec.run} took effect only that command knows: the environment file has no inForce for it` }),
+      ...(command.inForce ? {} : { unobservable: `firedrill cannot tell whether ${spec.run} took effect: the environment file has no inForce check for it` }),
     };
   },
 
@@ -68,9 +68,9 @@ export default defineFault<{ run: string }>({
     const { fault, lastsMs, marks: _marks, ...about } = known;
     const { world, note, stopping } = context;
     const command = commandNamed(known.command, world, fault);
-    if (await hasChangedScripts(command)) throw new ExpectedError(`a script of ${known.command} has changed since this was planned, and was not run; run the drill again`);
+    if (await hasChangedScripts(command)) throw new ExpectedError(`a script of ${known.command} changed after planning and was not run; run the drill again`);
     const tags = ownershipTagsFor(fault, lastsMs, about, context);
-    // Whoever finds it in the journal knows that it may have begun.
+    // This journal entry tells a later recovery that the command may have started.
     await context.amend({ ...known, marks: { [`command ${known.command}`]: tags } });
     const client = await world.commands();
     context.allMarked?.();
@@ -79,7 +79,7 @@ export default defineFault<{ run: string }>({
     const signal = stopping ? AbortSignal.any([context.signal, stopping]) : context.signal;
     await context.strike(targets.map(({ id }) => id), async () => {
       const { exitCode, said } = await client.run(asOwn(command, command.run, known.targets), { signal, mark: { key: changeKey(context.run.id, fault), tags }, heard });
-      if (exitCode !== 0) throw new Error(`${known.command} ended with ${exitCode}${said && `: ${said}`}`);
+      if (exitCode !== 0) throw new Error(`${known.command} exited with code ${exitCode}${said && `: ${said}`}`);
     });
     if (lines > mostLines) note(`${known.command}: … and ${lines - mostLines} more lines`);
   },
@@ -89,7 +89,7 @@ export default defineFault<{ run: string }>({
     const command = commandNamed(known.command, world, known.fault);
     const seen = await isInForce(await world.commands(), command, known.targets, signal);
     const things = targets.length > 0 ? targets.map(({ id }) => id) : [known.command];
-    // What nothing undoes has no end that somebody could hasten.
+    // Without an undo, the fault cannot be ended early.
     return seen ? things.map((id) => ({ id, ...seen, inForce: seen.took || !command.undo })) : [];
   },
 
@@ -101,19 +101,19 @@ export default defineFault<{ run: string }>({
     const command = commandNamed(name, world, fault);
     const client = await world.commands();
     const key = changeKey(context.run.id, fault);
-    context.awaits?.(`${name} still runs, and can't be undone before it has ended`);
+    context.awaits?.(`${name} is still running and can't be undone until it exits`);
     await client.ended(key, signal);
     context.awaits?.(undefined);
-    const said = command.undo ? await runUndo(command.undo) : `nothing undoes ${name}: the environment file has no undo for it`;
+    const said = command.undo ? await runUndo(command.undo) : `${name} is not undone: the environment file has no undo command for it`;
     await client.unmark(key);
     return said;
 
     async function runUndo(words: readonly string[]): Promise<string> {
       const text = textOf(words, targets);
-      if (text !== undo) note(`the environment file says another undo for ${name} by now: ${text}`);
+      if (text !== undo) note(`the undo command for ${name} has changed in the environment file: ${text}`);
       const ended = await client.run(asOwn(command, words, targets), { signal, heard: (line) => note(`undo of ${name}: ${line}`) });
-      if (ended.exitCode !== 0) throw new Error(`${text} ended with ${ended.exitCode}${ended.said && `: ${ended.said}`}`);
-      if (command.inForce) await waitUntil(context, command.timeout, `${text} has ended, and ${name} is still in force`, async () => !(await isInForce(client, command, targets, signal))!.took);
+      if (ended.exitCode !== 0) throw new Error(`${text} exited with code ${ended.exitCode}${ended.said && `: ${ended.said}`}`);
+      if (command.inForce) await waitUntil(context, command.timeout, `${text} has finished, but ${name} is still in effect`, async () => !(await isInForce(client, command, targets, signal))!.took);
       return `ran ${text}`;
     }
   },
@@ -133,19 +133,19 @@ export default defineFault<{ run: string }>({
 
 type Given = z.output<typeof left>['targets'];
 
-/** @throws ExpectedError when the environment file has none of that name */
+/** @throws ExpectedError when the environment file has no such command */
 function commandNamed(name: string, { environment: { commands = {} } }: Pick<World, 'environment'>, fault: string): CommandSettings {
   if (Object.hasOwn(commands, name)) return commands[name]!;
-  throw new ExpectedError(`fault ${fault}: the environment file names no command ${name}; it names ${Object.keys(commands).join(', ') || 'none'} (commands)`);
+  throw new ExpectedError(`fault ${fault}: the environment file has no command ${name}; it has ${Object.keys(commands).join(', ') || 'none'} (commands)`);
 }
 
-/** What a drill selects, or else what the environment file says that the command hits. */
+/** What the drill selects, or else what the environment file says the command hits. */
 function targetsOf(spec: Parameters<typeof chooseAny>[0] & { readonly run: string }, { run, hits }: CommandSettings, context: PlanContext): Target[] {
   if (takesTargets(run)) {
     if (spec.select) return chooseAny(spec, context);
-    throw new ExpectedError(`fault ${spec.id}: command ${spec.run} is told what to hit; say it with select`);
+    throw new ExpectedError(`fault ${spec.id}: command ${spec.run} needs targets; choose them with select`);
   }
-  if (spec.select) throw new ExpectedError(`fault ${spec.id}: command ${spec.run} is not told what to hit, so a drill can't select it; leave select out, or give the command $names or $ids in the environment file`);
+  if (spec.select) throw new ExpectedError(`fault ${spec.id}: command ${spec.run} takes no targets, so a drill can't select any; remove select, or pass the command $names or $ids in the environment file`);
   return hits ? chooseAny({ id: spec.id, select: hits }, context) : [];
 }
 
@@ -161,11 +161,11 @@ function asOwn({ folder = '.', timeout: timeoutMs }: CommandSettings, words: rea
   return { words: withTargets(words, targets), folder, timeoutMs };
 }
 
-/** Undefined where nothing tells. @throws Error when the command says neither yes nor no */
+/** Undefined when there is no check. @throws Error when the check answers neither yes nor no */
 async function isInForce(client: CommandsClient, command: CommandSettings, targets: Given, signal?: FaultContext['signal']): Promise<{ took: boolean; says: string } | undefined> {
   if (!command.inForce) return undefined;
   const { exitCode, said } = await client.run(asOwn(command, command.inForce, targets), signal ? { signal } : {});
   const text = textOf(command.inForce, targets);
-  if (exitCode > 1) throw new Error(`${text} ended with ${exitCode}, which is neither yes (0) nor no (1)${said && `: ${said}`}`);
+  if (exitCode > 1) throw new Error(`${text} exited with code ${exitCode}, which is neither yes (0) nor no (1)${said && `: ${said}`}`);
   return { took: exitCode === 0, says: `${text} says ${exitCode === 0 ? 'yes' : 'no'}${said && `: ${said}`}` };
 }

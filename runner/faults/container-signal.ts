@@ -3,7 +3,7 @@ import { clusterOf, defineFault, matchPods, pickFrom, podSelects, requireOnClust
 import { signalNames, type SignalName } from './shared/container-processes.ts';
 import { planSignals, signalling } from './shared/container-signalling.ts';
 
-/** A process that hangs (STOP), or is told something. The pod stays. */
+/** A process hangs (STOP) or receives another signal. The pod stays. */
 export default defineFault<{ signal: SignalName; container?: string }>({
   ...signalling,
   summary: 'sends a signal to the processes of a container',
@@ -11,7 +11,7 @@ export default defineFault<{ signal: SignalName; container?: string }>({
   example: { signal: 'STOP', for: '30s', select: { namespace: 'shop', owner: 'deployment/web', pick: 1 } },
   schema: z.strictObject({
     signal: z.enum(signalNames).default('STOP').describe('The signal to send'),
-    container: z.string().min(1).optional().describe("The container; by default the pod's first"),
+    container: z.string().min(1).optional().describe("The container; defaults to the first one in the pod"),
   }),
   selects: podSelects,
   needs: ['kubernetes'],

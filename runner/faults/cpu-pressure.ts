@@ -3,13 +3,13 @@ import { percentage } from '../../scenarios/values.ts';
 import { changesMachines } from './shared/machine-change.ts';
 import { loadsMachine, lowersLimit, perMille } from './shared/pressure.ts';
 
-/** Too little processor time, as beside a noisy neighbour or under a limit that is too low. */
+/** CPU starvation, as with a noisy neighbour or a limit that is too low. */
 export default changesMachines<{ take: number }>({
-  summary: 'takes processor time from machines, services or containers',
-  description: 'From a whole machine by busy processes, from a service or a container by the limit of its control group.',
-  undoneBy: 'giving it back',
+  summary: 'takes CPU time from machines, services or containers',
+  description: 'Runs busy loops on a whole machine, or lowers the cgroup limit of a service or container.',
+  undoneBy: 'releasing the CPU',
   example: { take: '90%', for: '30s', select: { role: 'etcd', pick: 1 } },
-  schema: z.strictObject({ take: percentage.default(0.8).describe('The share that is taken: of all processors, or of what the control group may use') }),
+  schema: z.strictObject({ take: percentage.default(0.8).describe('The share to take: of all CPUs, or of what the cgroup may use') }),
   hits: 'machines or processes',
 
   scripts({ take }, { key, process }) {
@@ -18,7 +18,7 @@ export default changesMachines<{ take: number }>({
         process,
         controller: 'cpu',
         limit: 'cpu.max',
-        // The kernel takes no less than a millisecond.
+        // The kernel's minimum is one millisecond.
         lower: `set -- $was
 if [ "$1" = max ]; then set -- $(($(grep -c ^processor /proc/cpuinfo) * $2)) "$2"; fi
 left=$(($1 * ${perMille(1 - take)} / 1000))
@@ -31,7 +31,7 @@ echo "$left $2"`,
       controller: 'cpu',
       size: `cores=$(grep -c ^processor /proc/cpuinfo)
 amount=$(((cores * ${perMille(take)} + 999) / 1000))`,
-      // The weight leaves others, and the way back, their share also where a hypervisor gives the machine less than all.
+      // The weight leaves other processes, including the undo, their share even if the hypervisor gives the machine less than its full CPU.
       bounds: `amount=$cores
   echo "$((cores * 100 * ${perMille(take)})) 100000" > "$grouped/cpu.max"
   echo ${Math.max(1, Math.round((100 * take) / Math.max(0.05, 1 - take)))} > "$grouped/cpu.weight"`,
@@ -41,13 +41,13 @@ while [ "$amount" -gt 0 ]; do
   nice -n "$less" /bin/sh -c "while :; do :; done" &
   amount=$((amount - 1))
 done`,
-      // One of them only waits for the others.
+      // One process only waits for the others.
       seen: `  amount=$(cat "$d/amount")
   busy=$(cat /proc/[0-9]*/status 2>/dev/null | awk -v load="$load" '/^State:/ { state = $2 } /^NSpgid:/ && $2 == load && state != "Z" { count++ } END { print count - 1 }')
-  if [ "$busy" -ge "$amount" ]; then echo "took $busy busy processes are there"; else echo "not $busy of $amount busy processes are there"; fi`,
+  if [ "$busy" -ge "$amount" ]; then echo "took $busy of $amount busy loops are running"; else echo "not $busy of $amount busy loops are running"; fi`,
     });
   },
 
-  says: ({ take }, names) => `take ${percentage.encode(take)} of the processor time from ${names} (undone by the machine itself if need be)`,
-  objections: ({ take }) => (take === 0 || take > 0.95 ? ['take has to be more than 0% and at most 95%: what restores it needs some too'] : []),
+  says: ({ take }, names) => `take ${percentage.encode(take)} of the CPU time from ${names} (the machine undoes this itself if necessary)`,
+  objections: ({ take }) => (take === 0 || take > 0.95 ? ['take must be more than 0% and at most 95%: the undo needs some CPU too'] : []),
 });

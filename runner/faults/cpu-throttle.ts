@@ -11,27 +11,27 @@ import { podNames } from './shared/pod-killing.ts';
 import { readPod } from './shared/pod-sightings.ts';
 
 const cpu = z.strictObject({ limit: z.string(), request: z.string().optional() });
-/** On each pod, before it is resized. */
+/** Stored on each pod before it is resized. */
 const left = z.strictObject({ container: z.string(), to: cpu, original: cpu });
 const throttled = left.extend({ namespace: z.string(), name: z.string(), uid: z.string() });
 type Throttled = z.output<typeof throttled>;
 const record = z.strictObject({ fault: z.string(), lastsMs: z.number(), pods: z.array(throttled) });
 
-const millicores = z.string().regex(/^[1-9]\d*m$/, { error: 'give thousandths of a core such as 100m, or a part of the present limit such as 10%', abort: true });
+const millicores = z.string().regex(/^[1-9]\d*m$/, { error: 'give millicores such as 100m, or a percentage of the current limit such as 10%', abort: true });
 
-/** How long a kubelet may take to do it and to say so. */
+/** How long a kubelet may take to resize a pod and report it. */
 const kubeletMs = 30_000;
 
-/** A container that gets less CPU than it wants, and waits. The pod stays, and is not restarted. */
+/** A container gets less CPU than it needs. The pod stays and is not restarted. */
 export default defineFault<{ to: string; container?: string }>({
   summary: "lowers a container's CPU limit without a restart",
   undoneBy: 'restoring the original limit',
   triesUndo: true,
   example: { to: '10%', for: '2m', select: { namespace: 'shop', owner: 'deployment/web', pick: 2 } },
   schema: z.strictObject({
-    to: z.union([millicores, share], { error: 'give thousandths of a core such as 100m, or a part of the present limit such as 10%' })
-      .default('10%').describe('The new CPU limit, at least `10m`: thousandths of a core such as `100m`, or a share of the present limit'),
-    container: z.string().min(1).optional().describe("The container; by default the pod's first"),
+    to: z.union([millicores, share], { error: 'give millicores such as 100m, or a percentage of the current limit such as 10%' })
+      .default('10%').describe('The new CPU limit, at least `10m`: millicores such as `100m`, or a percentage of the current limit'),
+    container: z.string().min(1).optional().describe("The container; defaults to the first one in the pod"),
   }),
   selects: podSelects,
   needs: ['kubernetes'],
@@ -46,10 +46,10 @@ export default defineFault<{ to: string; container?: string }>({
     const picked = pickFrom(matchPods(clusterOf(inventory, spec.id), select), select.pick ?? 'all', rng);
     requireOnCluster(picked, spec, 'pod', inventory);
     const looks = await Promise.all(picked.map((pod) => look(pod, spec.container ?? pod.containers[0] ?? '', spec.to, world)));
-    const to = spec.to.endsWith('%') ? `${spec.to} of what it is` : spec.to;
+    const to = spec.to.endsWith('%') ? `${spec.to} of the current limit` : spec.to;
     return {
       targets: picked.map((pod) => ({ ...podTarget(pod), survives: true as const })),
-      says: `lower the CPU limit of ${podNames(picked)} to ${to}, without a restart (undone: the original limit)`,
+      says: `lower the CPU limit of ${podNames(picked)} to ${to}, without a restart (undone by restoring the original limit)`,
       undo: { fault: spec.id, lastsMs: spec.for ?? 0, pods: looks.flatMap((one) => ('refused' in one ? [] : [one])) },
       waitsMs: kubeletMs,
       objections: looks.flatMap((one) => ('refused' in one ? [one.refused] : [])),
@@ -71,12 +71,12 @@ export default defineFault<{ to: string; container?: string }>({
         if (!isGone(error) && !isConflict(error)) throw error;
         gone.push(uid);
         context.spare([uid], `${name} is gone`);
-        context.note(`pod ${name} in ${namespace} had gone before it was throttled`);
+        context.note(`pod ${name} in ${namespace} disappeared before it could be throttled`);
         continue;
       }
       const done = await context.strike([uid], () => resizeFrom(client, { namespace, name, uid, container }, original, to, context));
       if ('gone' in done) context.spare([uid], `${name} is gone`);
-      if ('other' in done) throw new Error(`${name}: the CPU limit of ${container} was set to ${done.other} by somebody else; planned was to lower it from ${original.limit}`);
+      if ('other' in done) throw new Error(`${name}: the CPU limit of ${container} was set to ${done.other} by someone else; the plan was to lower it from ${original.limit}`);
       if ('resized' in done) asked.push(done.resized);
     }
     await forgetPods(known, gone, context);
@@ -84,7 +84,7 @@ export default defineFault<{ to: string; container?: string }>({
     for (const one of asked) await untilInForce(client, one, kubeletMs, context);
   },
 
-  /** Lowered, as its kubelet says, and felt, where that can be read: a container that wants little is held back by no limit. */
+  /** The kubelet must report the lower limit and, if we can read it, the container must be throttled: an idle one never hits its limit. */
   async observe({ targets, undo }, context) {
     const { pods } = record.parse(undo);
     return Promise.all(
@@ -100,8 +100,8 @@ export default defineFault<{ to: string; container?: string }>({
           if (isNotStarted(error) || (error instanceof KubernetesFailure && error.status === 403)) return undefined;
           throw error;
         });
-        if (waits === undefined) return { id, took: true, partly: true, says: `${lowered}, and whether that holds it back can't be read there` };
-        return { id, took: waits, inForce: true, says: `${lowered}, and ${waits ? 'is throttled by it' : 'uses no more than that'}` };
+        if (waits === undefined) return { id, took: true, partly: true, says: `${lowered}, but its throttling statistics can't be read` };
+        return { id, took: waits, inForce: true, says: `${lowered}, and ${waits ? 'is throttled by it' : 'stays below it'}` };
       }),
     );
   },
@@ -111,18 +111,18 @@ export default defineFault<{ to: string; container?: string }>({
     const { signal } = context;
     const client = await context.world.kubernetes();
     const own = await ownAmong<V1Pod>(client, pods.map(({ namespace, name, uid }) => ({ resource: resources.pods, namespace, name, uid })), fault, context, (pod, uid) => isLowered(pod, pods.find((one) => one.uid === uid)));
-    if (own.length === 0) return 'nothing to undo: no pod carries the annotations of this run';
+    if (own.length === 0) return 'nothing to undo: no pod has the annotations of this run';
     const said: string[] = [];
     for (const { ref, object } of own) {
       const { namespace, name, uid, container, to, original } = pods.find((pod) => pod.uid === ref.uid)!;
-      if (isSameCpu(containerOf(object, container)?.resources?.limits?.['cpu'], original.limit)) context.hadEnded?.(`${name} was given its CPU limit of ${original.limit} back by somebody else`);
+      if (isSameCpu(containerOf(object, container)?.resources?.limits?.['cpu'], original.limit)) context.hadEnded?.(`the CPU limit of ${name} was restored to ${original.limit} by someone else`);
       const done = await resizeFrom(client, { namespace, name, uid, container }, to, original, context);
       if ('resized' in done) await untilInForce(client, done.resized, kubeletMs, context);
       if ('gone' in done) said.push(`${name} is gone`);
       else {
         await client.merge(ref, { metadata: { uid, annotations: noAnnotations } }, { signal });
-        if ('other' in done) context.notAsBefore?.(`${name} was given a CPU limit of ${done.other} by somebody else`);
-        said.push('other' in done ? `${name} was given a CPU limit of ${done.other} by somebody else: left as it is` : `${name} has its CPU limit of ${original.limit} again`);
+        if ('other' in done) context.notAsBefore?.(`${name} was given a CPU limit of ${done.other} by someone else`);
+        said.push('other' in done ? `${name} was given a CPU limit of ${done.other} by someone else: left unchanged` : `restored the CPU limit of ${name} to ${original.limit}`);
       }
     }
     return said.join('; ');
@@ -146,9 +146,9 @@ function isLowered(pod: V1Pod, throttled: Throttled | undefined): boolean {
   return throttled !== undefined && isSameCpu(containerOf(pod, throttled.container)?.resources?.limits?.['cpu'], throttled.to.limit);
 }
 
-/** What would be done to the pod, or what speaks against it; the API is asked whether it would take it, which changes nothing. @throws KubernetesFailure when there is no answer */
+/** The planned change to the pod, or why it is refused. Checked with a dry run. @throws KubernetesFailure when the API does not answer */
 async function look({ namespace, name, uid, mirror, node }: Pod, container: string, to: string, world: World): Promise<Throttled | { readonly refused: string }> {
-  if (mirror) return { refused: `${name} is a static pod of node ${node}: Kubernetes resizes none; change its file on the node` };
+  if (mirror) return { refused: `${name} is a static pod on node ${node}, which Kubernetes cannot resize; change its manifest on the node` };
   const client = await world.kubernetes();
   const live = await client.find<V1Pod>({ resource: resources.pods, namespace, name });
   if (!live) return { refused: `${name} is gone` };
@@ -157,12 +157,12 @@ async function look({ namespace, name, uid, mirror, node }: Pod, container: stri
   const lowering = lowerCpu(live, container, to);
   if ('refused' in lowering) return { refused: `${name} ${lowering.refused}` };
   try {
-    // The undo as well: a LimitRange or a policy may not allow today what the pod was made with.
+    // Check the undo too: a LimitRange or policy may now reject the values that the pod was created with.
     for (const cpu of [lowering.to, lowering.original]) await client.resizePod({ namespace, name, uid }, container, cpu, { dryRun: true });
   } catch (error) {
     if (isPassing(error)) throw error;
     // The pod was there a moment ago.
-    const missing = 'the API has no pods/resize; Kubernetes 1.33 has it, or 1.32 with the feature gate InPlacePodVerticalScaling';
+    const missing = 'the API has no pods/resize; that needs Kubernetes 1.33, or 1.32 with the feature gate InPlacePodVerticalScaling';
     return { refused: `${name} can't be resized while it runs: ${isGone(error) ? missing : messageOf(error)}` };
   }
   return { namespace, name, uid, container, ...lowering };

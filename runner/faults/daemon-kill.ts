@@ -4,12 +4,12 @@ import { daemonSelects, pickDaemons } from './shared/daemon-selection.ts';
 import { podKilling } from './shared/pod-killing.ts';
 import { goneWithinMs, seenToEnd } from './shared/pod-sightings.ts';
 
-/** The daemons of some nodes: everything on such a node that goes through its daemon is hit with it. */
+/** Kills the daemons of some nodes, which also hits everything on those nodes that depends on them. */
 export default defineFault<{ graceSeconds?: number }>({
   summary: "deletes a DaemonSet's pods on the selected nodes",
   example: { graceSeconds: 0, select: { namespace: 'shop', owner: 'daemonset/agent', pick: 'one-per-zone' } },
   schema: z.strictObject({
-    graceSeconds: z.int().min(0).optional().describe('Seconds between SIGTERM and SIGKILL, `0` for none; by default as the pod says'),
+    graceSeconds: z.int().min(0).optional().describe('Seconds between SIGTERM and SIGKILL, `0` for none; defaults to the pod\'s grace period'),
   }),
   selects: daemonSelects,
   needs: ['kubernetes'],
@@ -20,7 +20,7 @@ export default defineFault<{ graceSeconds?: number }>({
     const nodes = picked.map(({ node }) => node).join(', ');
     return {
       targets: picked.map(podTarget),
-      says: `${podKilling.says(picked, spec.graceSeconds)}, on ${nodes}; a DaemonSet starts the new one when the old one has ended`,
+      says: `${podKilling.says(picked, spec.graceSeconds)}, on ${nodes}; a DaemonSet starts the new pod once the old one has terminated`,
       undo: null,
       effectWithinMs: goneWithinMs(picked, spec.graceSeconds),
       settings: spec.graceSeconds === undefined ? {} : { graceSeconds: spec.graceSeconds },

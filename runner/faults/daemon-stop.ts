@@ -3,14 +3,14 @@ import { defineFault } from '../kinds/index.ts';
 import { planSignals, signalling } from './shared/container-signalling.ts';
 import { daemonSelects, pickDaemons } from './shared/daemon-selection.ts';
 
-/** The daemons of some nodes hang: they take connections, and never answer. Worse than dead: nobody starts them again. */
+/** The daemons of some nodes hang: they accept connections but never answer. That is worse than a crash, since nothing restarts them. */
 export default defineFault<{ container?: string }>({
   ...signalling,
   summary: "freezes the processes of a DaemonSet's pods",
   undoneBy: 'sending `CONT`',
   example: { for: '30s', select: { namespace: 'shop', owner: 'daemonset/agent', pick: 1 } },
   schema: z.strictObject({
-    container: z.string().min(1).optional().describe("The container; by default the pod's first"),
+    container: z.string().min(1).optional().describe("The container; defaults to the first one in the pod"),
   }),
   selects: daemonSelects,
   needs: ['kubernetes'],

@@ -4,7 +4,7 @@ import { resources, type V1Deployment } from '../platform/index.ts';
 import { alreadyHit, annotationsFor, hitLabelOf, kubectl, noAnnotations, noHitLabel, ownAmong, patiently, readLeft } from '../recovery/index.ts';
 import { requireAdmitted } from './shared/undo-rights.ts';
 
-/** On each Deployment, in the patch that scales it. */
+/** Stored on each Deployment by the patch that scales it. */
 const left = z.strictObject({ to: z.number(), original: z.number(), label: z.string().optional() });
 const record = z.strictObject({
   fault: z.string(),
@@ -13,7 +13,7 @@ const record = z.strictObject({
   deployments: z.array(z.strictObject({ namespace: z.string(), name: z.string(), uid: z.string(), original: z.number() })),
 });
 
-/** The undo's patch. It takes our marks off, and leaves the count as it is where none is given. */
+/** The undo patch. Removes our marks, and leaves the replica count alone if none is given. */
 function scaledBack(same: object, replicas: number | undefined): object {
   return { metadata: { ...same, annotations: noAnnotations, labels: noHitLabel }, ...(replicas === undefined ? {} : { spec: { replicas } }) };
 }
@@ -32,14 +32,14 @@ export default defineFault<{ to: number }>({
   async plan(spec, { inventory, rng }) {
     const select = spec.select ?? {};
     const matching = matchWorkloads(clusterOf(inventory, spec.id), select).filter(({ kind }) => kind === 'deployment');
-    // One that has this count already would show nothing.
+    // Scaling to the current count would prove nothing.
     const other = matching.filter(({ desired }) => desired !== spec.to);
     const picked = pickFrom((other.length > 0 ? other : matching).map((one) => ({ ...one, zone: '' })), select.pick ?? 'all', rng);
     requireOnCluster(picked, spec, 'Deployment', inventory);
     const changed = picked.filter(({ desired }) => desired !== spec.to);
     return {
       targets: picked.map((one) => ({ ...workloadTarget(one, Math.max(0, one.desired - spec.to)), survives: true as const })),
-      says: `scale ${picked.map(({ ref, namespace, desired }) => `${ref} in ${namespace} from ${desired}`).join(', ')} to ${spec.to} (undone: the original count)`,
+      says: `scale ${picked.map(({ ref, namespace, desired }) => `${ref} in ${namespace} from ${desired}`).join(', ')} to ${spec.to} (undone by restoring the original count)`,
       undo: {
         fault: spec.id,
         lastsMs: spec.for ?? 0,
@@ -67,7 +67,7 @@ export default defineFault<{ to: number }>({
     }
   },
 
-  /** Its controller has made or ended the pods; something else may have scaled it again before. */
+  /** The controller must have created or deleted the pods; something else may have scaled the Deployment again first. */
   async observe({ targets, undo }, { world, signal }) {
     const { to } = record.parse(undo);
     const client = await world.kubernetes();
@@ -83,11 +83,11 @@ export default defineFault<{ to: number }>({
 
   async undo(undoRecord, context) {
     const { fault, to, deployments } = record.parse(undoRecord);
-    if (deployments.length === 0) return 'nothing to scale back: all had this count before';
+    if (deployments.length === 0) return 'nothing to scale back: all already had this many replicas';
     const client = await context.world.kubernetes();
     const refs = deployments.map(({ namespace, name, uid }) => ({ resource: resources.deployments, namespace, name, uid }));
     const own = await ownAmong<V1Deployment>(client, refs, fault, context, ({ spec }) => spec?.replicas === to);
-    if (own.length === 0) return 'nothing to scale back: no Deployment carries the annotations of this run';
+    if (own.length === 0) return 'nothing to scale back: no Deployment has the annotations of this run';
     const said: string[] = [];
     for (const { ref, object } of own) {
       const { original } = deployments.find(({ uid }) => uid === ref.uid)!;
@@ -96,9 +96,9 @@ export default defineFault<{ to: number }>({
       const { uid, resourceVersion } = object.metadata!;
       const { spec } = await client.merge<V1Deployment>(ref, scaledBack({ uid, resourceVersion }, ours ? original : undefined), { signal: context.signal });
       if (ours && spec?.replicas !== original) throw new Error(`deployment/${ref.name} has ${spec?.replicas} replicas, not ${original}`);
-      const others = `deployment/${ref.name} was scaled to ${now} by somebody else`;
+      const others = `deployment/${ref.name} was scaled to ${now} by someone else`;
       if (!ours && now !== original) context.notAsBefore?.(others);
-      said.push(ours ? `deployment/${ref.name} has ${original} replicas again` : `${others}: left as it is`);
+      said.push(ours ? `deployment/${ref.name} has ${original} replicas again` : `${others}: left unchanged`);
     }
     return said.join('; ');
   },
@@ -106,7 +106,7 @@ export default defineFault<{ to: number }>({
   fromTags(fault, things) {
     const found = readLeft(things, 'deployments', left);
     const counts = new Set(found.map(({ left: { to } }) => to));
-    if (counts.size > 1) throw new Error(`scaled to ${[...counts].join(' and to ')} by one fault`);
+    if (counts.size > 1) throw new Error(`one fault scaled to conflicting counts: ${[...counts].join(' and ')}`);
     const deployments = found.map(({ namespace = '', name, id: uid, left: { original } }) => ({ namespace, name, uid, original }));
     return { fault, lastsMs: 0, to: [...counts][0] ?? 0, deployments };
   },

@@ -4,10 +4,10 @@ import { callsShape, callWords, missesSomeFiles, tampersWith, type HitCalls } fr
 
 const errors = ['EIO', 'ENOSPC', 'EDQUOT', 'EROFS'] as const;
 
-/** A disk that fails, for one process alone. */
+/** A failing disk, for one process only. */
 export default changesMachines<HitCalls & { error: (typeof errors)[number] }>({
-  summary: "makes a process's disk fail, and nobody else's",
-  description: 'Each `fsync`, or whatever `calls` names, ends with an error and does nothing.',
+  summary: 'makes disk calls fail for a single process',
+  description: 'Each `fsync`, or whichever calls `calls` lists, returns an error and does nothing.',
   undoneBy: 'detaching `strace`',
   example: { error: 'EIO', for: '30s', select: { follower: true, pick: 1 } },
   schema: z.strictObject({
@@ -17,5 +17,5 @@ export default changesMachines<HitCalls & { error: (typeof errors)[number] }>({
   hits: 'processes',
   mayMiss: missesSomeFiles,
   scripts: (settings, place) => tampersWith(settings, `error=${settings.error}`, place),
-  says: (settings, names) => `let ${callWords(settings)} of ${names} fail with ${settings.error} (by strace; undone by detaching it, by the machine itself if need be)`,
+  says: (settings, names) => `make ${callWords(settings)} of ${names} fail with ${settings.error} (using strace; undone by detaching it, which the machine does itself if necessary)`,
 });

@@ -4,10 +4,10 @@ import { positiveDuration } from '../../scenarios/values.ts';
 import { changesMachines } from './shared/machine-change.ts';
 import { callsShape, callWords, missesSomeFiles, tampersWith, type HitCalls } from './shared/traced-calls.ts';
 
-/** A disk that has become slow, for one process alone. */
+/** A slow disk, for one process only. */
 export default changesMachines<HitCalls & { delay: number }>({
-  summary: "makes a process's disk slow, and nobody else's",
-  description: 'Each `fsync`, or whatever `calls` names, takes longer.',
+  summary: 'makes disk calls slow for a single process',
+  description: 'Each `fsync`, or whichever calls `calls` lists, takes longer.',
   undoneBy: 'detaching `strace`',
   example: { delay: '300ms', for: '30s', select: { leader: true } },
   schema: z.strictObject({
@@ -17,5 +17,5 @@ export default changesMachines<HitCalls & { delay: number }>({
   hits: 'processes',
   mayMiss: missesSomeFiles,
   scripts: (settings, place) => tampersWith(settings, `delay_enter=${Math.round(settings.delay * 1000)}`, place),
-  says: (settings, names) => `delay ${callWords(settings)} of ${names} by ${formatDuration(settings.delay)} (by strace; undone by detaching it, by the machine itself if need be)`,
+  says: (settings, names) => `delay ${callWords(settings)} of ${names} by ${formatDuration(settings.delay)} (using strace; undone by detaching it, which the machine does itself if necessary)`,
 });

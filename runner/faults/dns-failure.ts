@@ -11,13 +11,13 @@ interface Settings {
   readonly delay?: number | undefined;
 }
 
-/** 53, and 853 for those over TLS. */
+/** Port 53, and 853 for DNS over TLS. */
 const answers = ['udp sport 53', 'tcp sport { 53, 853 }'];
 const questions = ['udp dport 53', 'tcp dport { 53, 853 }'];
 
 /**
- * Turns an answer into another one: its response code is written over, and the number of records in it is 0. Nobody counts the bytes that
- * follow. A checksum of 0 says that there is none, which only IPv4 allows; over TCP and IPv6 answers are lost.
+ * Rewrites a response: overwrites its response code and sets its record count to 0; resolvers ignore the trailing bytes. A checksum of 0 means
+ * "no checksum", which only IPv4 allows, so responses over TCP and IPv6 are dropped instead.
  */
 const answersBy = (code: number): readonly string[] => [
   `meta nfproto ipv4 meta l4proto udp counter @th,80,16 set ${0x8180 + code} @th,112,16 set 0 @th,48,16 set 0 accept`,
@@ -33,17 +33,17 @@ function packetsOf({ delay }: Settings): Packets {
   return { hosts: delay === undefined ? 'itself' : 'everybody', on: delay === undefined ? answers : questions };
 }
 
-const words = { none: 'no question is answered', error: 'each question is answered with an error (SERVFAIL)', nothing: 'there is no name (NXDOMAIN)' };
+const words = { none: 'queries get no response', error: 'every query fails (SERVFAIL)', nothing: 'no name exists (NXDOMAIN)' };
 
-/** What name servers answer is changed on its way: they work, and so do the caches of programs. */
+/** DNS responses are changed in transit; the name servers and the caches of programs keep working. */
 export default changesMachines<Settings>({
-  summary: 'makes DNS fail on machines, or slow',
+  summary: 'makes DNS fail or slow on machines',
   description: 'Affects all programs and containers on the machines. Names that they have cached, and those in /etc/hosts, still resolve.',
-  undoneBy: 'removing the rules by which answers are lost or changed',
+  undoneBy: 'removing the rules that drop or change responses',
   example: { for: '1m', select: { zone: 'any' }, answers: 'error' },
   schema: z.strictObject({
-    answers: z.enum(['none', 'error', 'nothing']).optional().describe('With `none`, the default, programs wait in vain; with `error` they are told at once that the server failed; with `nothing` that there is no such name'),
-    delay: positiveDuration.optional().describe('In place of `answers`: names resolve, so much later'),
+    answers: z.enum(['none', 'error', 'nothing']).optional().describe('`none`, the default, makes lookups time out; `error` fails them at once with SERVFAIL; `nothing` answers that the name does not exist'),
+    delay: positiveDuration.optional().describe('Instead of `answers`: names resolve, but with this delay'),
   }),
 
   scripts(settings, { key }) {
@@ -54,12 +54,12 @@ export default changesMachines<Settings>({
       begin: `${makesRules(key, packetsOf(settings), effects)}${delay === undefined ? '' : `\n${startsLanes(key, { delay }, undefined)}`}`,
       restore: `${removesRules(key)}\n${delay === undefined ? '' : endsLanes(key)}`,
       seen: `${countsHits(key, { absent: 'names resolve', knocks: 'timeout 1 getent ahosts firedrill.invalid.', ...(delay !== undefined && { more: countsLate(key) }) })}
-if [ "$hits" = 0 ]; then echo 'not nobody has asked for a name yet'; else echo "took $hits answers were late, changed or lost"; fi`,
+if [ "$hits" = 0 ]; then echo 'not no DNS lookup has been made yet'; else echo "took $hits responses were delayed, changed or dropped"; fi`,
     };
   },
 
   says: ({ answers: kind = 'none', delay }, names) =>
-    `make DNS fail on ${names}: ${delay === undefined ? words[kind] : `answers come ${formatDuration(delay)} late`} (undone by removing the rules, by the machine itself if need be)`,
+    `make DNS fail on ${names}: ${delay === undefined ? words[kind] : `responses are delayed by ${formatDuration(delay)}`} (undone by removing the rules, which the machine does itself if necessary)`,
 
-  objections: ({ answers: kind, delay }) => (kind !== undefined && delay !== undefined ? ['give answers or delay, one of the two'] : []),
+  objections: ({ answers: kind, delay }) => (kind !== undefined && delay !== undefined ? ['give answers or delay, not both'] : []),
 });

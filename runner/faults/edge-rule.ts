@@ -8,33 +8,33 @@ import { alreadyTagged, isTaggedBy, lateMs, lookUntilFound, ownershipTagsFor, re
 import { objectName } from './shared/object-name.ts';
 import { requireWorkloads } from './shared/standing-workloads.ts';
 
-/** On the rule itself, which is there with its marks or not at all. */
+/** Stored on the rule itself, so the rule never exists without its marks. */
 const left = z.strictObject({ acl: z.string(), id: z.string() });
 const record = left.extend({
   fault: z.string(),
   lastsMs: z.number(),
-  /** The name of the rule once it was added, or may have been; left out by journals that don't tell. */
+  /** The name of the rule once it has been, or may have been, added; absent from journals that don't record it. */
   own: z.array(z.string()).optional(),
 });
 const settingsSchema = z.object({ url: z.string() });
 
-/** So many requests for each address that the edge has: each connection gets the next, and others ask meanwhile. */
+/** Requests per address of the edge: connections rotate through the addresses, and other clients take turns too. */
 const triesForEach = 3;
-/** How many there are in a second at the most, as long as it is looked. */
+/** The maximum request rate while checking. */
 const perSecond = 40;
-/** What was added a moment ago, without an answer, may not be told of yet. */
+/** A rule that was just added, with no response to the call, may not be visible yet. */
 const showsWithinMs = 15_000;
 
-/** A rule of the firewall, put in while requests come: what counts is how long it takes to hold everywhere. */
+/** A firewall rule added under traffic: what matters is how long it takes to apply everywhere. */
 export default defineFault<{ acl: string; url: string }>({
   summary: "adds a firewall rule against the drill's own requests",
   description:
-    `The rule blocks what bears the mark of this run, the header \`${markHeader}\`, and nothing else. It has taken effect once all addresses of \`url\` refuse such requests; the probe \`turned-away\` measures how long that takes.`,
+    `The rule only blocks requests that carry this run's \`${markHeader}\` header. It has taken effect once every address of \`url\` rejects them; the \`turned-away\` probe measures how long that takes.`,
   undoneBy: 'removing the rule',
   example: { acl: 'shop', url: 'http://shop.example.com/', for: '2m', select: { namespace: 'shop', owner: 'deployment/web' } },
   schema: z.strictObject({
-    acl: z.string().min(1).describe('The name of the web ACL of AWS WAF, which protects the load balancer'),
-    url: requestShape.url.describe('What is asked for through the load balancer, to see whether the rule holds. Its host has to be among the `traffic.hosts` of the environment'),
+    acl: z.string().min(1).describe('The name of the AWS WAF web ACL that protects the load balancer'),
+    url: requestShape.url.describe('The URL requested through the load balancer to check that the rule applies. Its host must be listed in `traffic.hosts` of the environment'),
   }),
   selects: ['namespace', 'labels', 'owner', 'names', 'pick'],
   needs: ['kubernetes'],
@@ -53,7 +53,7 @@ export default defineFault<{ acl: string; url: string }>({
     const demand = { who: `fault ${spec.id}`, hosts: hostsOfRequest({ url: spec.url, proxy: undefined, headers: {} }), perSecond };
     return {
       targets: picked.map((one) => ({ ...workloadTarget(one, 0), survives: true as const })),
-      says: `add a rule to web ACL ${acl.name} that blocks the requests of this run, before ${picked.map(({ ref }) => ref).join(', ')} (UpdateWebACL, undone by taking it out)`,
+      says: `add a rule to web ACL ${acl.name} that blocks the requests of this run to ${picked.map(({ ref }) => ref).join(', ')} (UpdateWebACL, undone by removing the rule)`,
       undo: { fault: spec.id, lastsMs: spec.for ?? 0, acl: acl.name, id: acl.id, own: [] },
       settings: { url: spec.url },
       objections: [...rules.flatMap(({ name, tags }) => alreadyTagged(`rule ${name} of web ACL ${acl.name}`, tags) ?? []), ...trafficRefusals([demand], world.environment, 0)],
@@ -72,7 +72,7 @@ export default defineFault<{ acl: string; url: string }>({
     try {
       await context.strike(targets.map((target) => target.id), () => waf.addRule({ name, id }, { name: rule, header: markHeader, value: run.id, tags }, signal));
     } catch (error) {
-      // Where AWS has not said no, it may have been added all the same.
+      // Unless AWS rejected the call, the rule may have been added anyway.
       if (!isDenied(error) && !codeOf(error).startsWith('WAF')) await context.amend(added);
       throw error;
     }
@@ -94,21 +94,21 @@ export default defineFault<{ acl: string; url: string }>({
     }
   },
 
-  // The rule may be told of late, and once it is out, that as well.
+  // Both the rule and its removal may show up late.
   undoWithinMs: undoWithinMs + lateMs,
   async undo(undoRecord, context) {
     const { fault, acl: name, id, own } = record.parse(undoRecord);
     const { world, clock, signal } = context;
     const waf = await world.waf();
     const ours = async (): Promise<string[]> => ((await waf.rules({ name, id }, signal)) ?? []).flatMap((rule) => (isTaggedBy(rule.tags, fault, context) ? [rule.name] : []));
-    // What was added is taken out whether it is told of or not.
+    // Remove what we added, whether or not it is visible yet.
     const rules = own && own.length > 0 ? own : await lookUntilFound(clock, signal, ours, own ? showsWithinMs : lateMs);
-    if (own && own.length > 0 && (await ours()).length === 0) context.hadEnded?.(`our rule was taken out of web ACL ${name} by somebody else`, { isToldLate: true });
+    if (own && own.length > 0 && (await ours()).length === 0) context.hadEnded?.(`our rule was removed from web ACL ${name} by someone else`, { isToldLate: true });
     if (rules.length === 0) return `nothing to undo: web ACL ${name} has no rule of this run`;
     const otherwise = `web ACL ${name} still has our rule ${rules.join(', ')}`;
     for (const rule of rules) await waitUntil(context, lateMs, otherwise, () => waf.removeRule({ name, id }, rule, signal));
     await waitUntil(context, lateMs, otherwise, async () => (await ours()).length === 0);
-    return `our rule is out of web ACL ${name}`;
+    return `removed our rule from web ACL ${name}`;
   },
 
   fromTags(fault, things) {
@@ -122,7 +122,7 @@ export default defineFault<{ acl: string; url: string }>({
   },
 });
 
-/** Whoever has no answer by the deadline of the look has not been refused. */
+/** A request with no answer by the deadline does not count as refused. */
 function isRefused(sender: Sender, signal: AbortSignal): Promise<boolean> {
   return new Promise((resolve, reject) => {
     let cancel = (): void => {};

@@ -7,8 +7,8 @@ import { seenToEnd } from './shared/pod-sightings.ts';
 import { termination } from './shared/termination.ts';
 
 /**
- * Kills etcd members by what they are in the cluster, with what hosts them: a machine, or a pod. A static pod goes with
- * its node's machine, as deleting its picture in the API does nothing.
+ * Kills etcd members, selected by their role in the cluster, along with the machine or pod that hosts them. For a static pod that is the
+ * node's machine, since deleting its mirror pod does nothing.
  */
 export default defineFault({
   summary: 'kills etcd members with the instances or pods they run on',
@@ -18,7 +18,7 @@ export default defineFault({
   permissions: { ...termination.permissions, rbac: [...nodeInventoryRules, ...podKilling.permissions.rbac], either: true },
 
   async plan(spec, { inventory, rng, world }) {
-    if (!inventory.etcd) throw new ExpectedError(`fault ${spec.id}: the environment file names no etcd to kill a member of`);
+    if (!inventory.etcd) throw new ExpectedError(`fault ${spec.id}: the environment file has no etcd section, so there is no member to kill`);
     const select = spec.select ?? {};
     const inPods = await matchPodMembers(inventory, select, world);
     const hosts = [
@@ -29,7 +29,7 @@ export default defineFault({
       }),
     ];
     const picked = pickFrom(hosts, select.pick ?? 'all', rng);
-    requireInstances(picked, spec, inventory, 'etcd member on a running instance of EC2 or in a pod');
+    requireInstances(picked, spec, inventory, 'etcd member on a running EC2 instance or in a pod');
     const instances = picked.flatMap(({ instance }) => instance ?? []);
     const pods = picked.flatMap(({ pod, instance }) => (pod && !instance ? [pod] : []));
     const stuck = pods.filter(({ mirror }) => mirror);
@@ -40,7 +40,7 @@ export default defineFault({
       objections: [
         ...inPods.objections,
         ...(await termination.objections(instances, world)),
-        ...stuck.map(({ name, node }) => `${name} is a static pod, and the machine of its node ${node} is not among the running instances that EC2 tells of`),
+        ...stuck.map(({ name, node }) => `${name} is a static pod, and EC2 does not list the machine of its node ${node} as running`),
       ],
     };
   },

@@ -4,20 +4,20 @@ import { defineFault, machinesIn } from '../kinds/index.ts';
 import { alarmTexts, anyMember, oneMember, ownAlarmId, type EtcdMemberClient } from '../platform/index.ts';
 import { alarmKey, etcdAlarm, etcdctl, lookUntilFound, ownershipTagsFor, readLeft, waitUntil } from '../recovery/index.ts';
 
-/** In the mark beside the alarm. The alarm's id follows from run and fault. */
+/** Stored in the marker key next to the alarm. The alarm's id is derived from the run and the fault. */
 const left = z.strictObject({ alarm: z.literal('NOSPACE') });
 const record = z.object({ fault: z.string(), lastsMs: z.number() });
 
 const answersWithinMs = 5_000;
-/** A call to which nobody has heard the answer may be carried out so much later: etcd gives up on one after 7 s, as it comes. */
+/** An unanswered call may still be applied this much later: by default, etcd gives up on a request after 7 s. */
 const arrivesWithinMs = 10_000;
 
-/** etcd over its quota, by the alarm that it raises then: the state is the same, and there is nothing to clean up afterwards. */
+/** Simulates etcd over its quota by raising the same alarm: the state is identical, and there is no data to clean up. */
 export default defineFault({
   summary: 'makes etcd refuse writes, as when it is out of space',
   description:
-    'Raises the alarm `NOSPACE`, as etcd does by itself beyond `--quota-backend-bytes`. The whole cluster refuses writes and new leases then; reads, deletions and compactions go on. Nothing is written to fill it.',
-  undoneBy: 'ending that alarm, and no other',
+    'Raises the `NOSPACE` alarm, as etcd does when it exceeds `--quota-backend-bytes`. The whole cluster then refuses writes and new leases; reads, deletes and compactions still work. No data is written to fill it.',
+  undoneBy: 'disarming that alarm only',
   example: { for: '30s' },
   schema: z.strictObject({}),
   selects: [],
@@ -34,10 +34,10 @@ export default defineFault({
     });
     return {
       targets: targets.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true })),
-      says: 'make etcd refuse all writes by its alarm NOSPACE (undone by ending that alarm)',
+      says: 'make etcd refuse all writes by raising its NOSPACE alarm (undone by disarming the alarm)',
       undo: { fault: spec.id, lastsMs },
-      // That one has neither etcd's addresses nor its certificates, and hears nothing of a harness while its cluster's etcd takes no writes.
-      objections: world.environment.watchdog?.job ? ['the watchdog of this environment is a Job in the cluster, which cannot undo it; leave watchdog.job out'] : [],
+      // The Job has neither etcd's addresses nor its certificates, and gets no heartbeats while its cluster's etcd refuses writes.
+      objections: world.environment.watchdog?.job ? ['the watchdog of this environment is a Job in the cluster and cannot undo this fault; remove watchdog.job'] : [],
     };
   },
 
@@ -47,19 +47,19 @@ export default defineFault({
     const etcd = await world.etcd();
     const id = ownAlarmId(run.id, fault);
     const tags = ownershipTagsFor(fault, lastsMs, { alarm: 'NOSPACE' } satisfies z.input<typeof left>, context);
-    // While the alarm is in force nobody can write anything down.
+    // Write the marker first: nothing can be written while the alarm is raised.
     await oneMember(etcd, (member) => member.put(alarmKey(world.environment, id), JSON.stringify(tags), answersWithinMs));
     await strike(targets.map((target) => target.id), () => oneMember(etcd, (member) => member.setNoSpace(id, true, answersWithinMs)));
   },
 
-  /** All members apply the same log: what one refuses by it, all do. */
+  /** All members apply the same log, so if one refuses writes, they all do. */
   async observe({ targets }, { world }) {
     const { members } = await world.etcd();
     const folder = alarmKey(world.environment, '');
     const answers = await Promise.all(members.map((member) => triesToWrite(member, folder)));
     const refused = answers.filter((answer) => answer === 'refused').length;
     const taken = answers.filter((answer) => answer === 'taken').length;
-    const says = taken > 0 ? 'etcd takes writes' : refused > 0 ? `etcd refuses writes at ${refused} of ${members.length} endpoints` : `etcd gives no answer: ${answers[0] ?? 'it has no endpoints'}`;
+    const says = taken > 0 ? 'etcd accepts writes' : refused > 0 ? `etcd refuses writes at ${refused} of ${members.length} endpoints` : `etcd does not answer: ${answers[0] ?? 'it has no endpoints'}`;
     return targets.map(({ id }) => ({ id, took: refused > 0 && taken === 0, inForce: taken === 0, says }));
   },
 
@@ -73,16 +73,16 @@ export default defineFault({
     const ours = async () => (await standing()).filter(({ memberId }) => memberId === id);
     if ((await ours()).length === 0) {
       const marks = await lookUntilFound(clock, signal, () => anyMember(etcd, (member) => member.keys(key, answersWithinMs)));
-      if (marks.length === 0) return 'nothing to undo: etcd has no alarm of this fault';
+      if (marks.length === 0) return 'nothing to undo: etcd has no alarm from this fault';
       await lookUntilFound(clock, signal, ours, arrivesWithinMs);
     }
     await anyMember(etcd, (member) => member.setNoSpace(id, false, answersWithinMs));
-    await waitUntil(context, answersWithinMs, 'etcd still has the alarm NOSPACE of this fault', async () => (await ours()).length === 0);
+    await waitUntil(context, answersWithinMs, 'etcd still has the NOSPACE alarm from this fault', async () => (await ours()).length === 0);
     await anyMember(etcd, (member) => member.deletePrefix(key, answersWithinMs));
-    // A member may have run out of space in earnest meanwhile: then writes are still refused, and that is for others to end.
+    // A member may really have run out of space in the meantime. Writes are then still refused, and that alarm is not ours to disarm.
     const others = await standing();
     if (others.length > 0) for (const alarm of alarmTexts(others, await anyMember(etcd, (member) => member.members(answersWithinMs)))) context.notAsBefore?.(`etcd ${alarm}`);
-    return 'ended the alarm NOSPACE of this fault';
+    return 'disarmed the NOSPACE alarm from this fault';
   },
 
   fromTags(fault, things) {
@@ -96,7 +96,7 @@ export default defineFault({
   },
 });
 
-/** By a write that has no effect where it is taken: no key has a version below 0. etcd refuses it for what it would add all the same. */
+/** Uses a write that has no effect if accepted, since no key has a version below 0. etcd still refuses it, because it could add data. */
 async function triesToWrite(member: EtcdMemberClient, folder: string): Promise<string> {
   try {
     await member.store(folder).txn([['none', 'version', '<', 0]], [['put', 'none', '']], [], answersWithinMs);

@@ -9,15 +9,15 @@ interface Settings {
   readonly count: number;
 }
 
-/** An event that was published by mistake: it can't be taken back, and each consumer has to get past it. */
+/** An event published by mistake: it can't be withdrawn, and every consumer has to get past it. */
 export default defineFault<Partial<Settings> & Pick<Settings, 'text' | 'count'>>({
-  summary: "publishes events that their consumers can't take",
+  summary: "publishes events that their consumers can't process",
   description: 'They stay in the log. The environment has to list the topic in `events.topics`.',
   example: { topic: 'orders.placed', select: { namespace: 'shop', owner: 'deployment/web' } },
   schema: z.strictObject({
-    topic: z.string().min(1).optional().describe('Where they are published, with NATS a subject; by default the first that `events.topics` names in full'),
-    text: z.string().default('{"this is": "no event').describe('What such an event says'),
-    count: z.int().min(1).max(1_000).default(1).describe('How many are published'),
+    topic: z.string().min(1).optional().describe('The topic to publish to (a subject in NATS); defaults to the first one in `events.topics` without a wildcard'),
+    text: z.string().default('{"this is": "no event').describe('The body of each event'),
+    count: z.int().min(1).max(1_000).default(1).describe('How many to publish'),
   }),
   selects: ['namespace', 'labels', 'owner', 'names', 'pick'],
   needs: ['kubernetes', 'events'],
@@ -35,10 +35,10 @@ export default defineFault<Partial<Settings> & Pick<Settings, 'text' | 'count'>>
     const what = count === 1 ? 'an event' : `${count} events`;
     return {
       targets: picked.map((one) => ({ ...workloadTarget(one, 0), survives: true as const })),
-      says: `publish ${what} to ${topic} that ${picked.map(({ ref }) => ref).join(', ')} can't take (not undone: a log keeps its events)`,
+      says: `publish ${what} to ${topic} that ${picked.map(({ ref }) => ref).join(', ')} can't process (not undone: events stay in the log)`,
       undo: null,
       settings: { topic, text, count } satisfies Settings,
-      unobservable: "the brokers have the event, and only its consumers know what they make of it",
+      unobservable: 'the brokers have the event, but only its consumers know how they handled it',
       objections: isAllowed ? [] : [`${topic === '' ? 'no topic is given' : `it would publish to ${topic}`}, and environment ${environment.name} lists ${topics.join(', ') || 'none'} in events.topics`],
     };
   },

@@ -12,20 +12,20 @@ import { objectName } from './shared/object-name.ts';
 import { isReplaced, lostByStopping, startAgain, stoppedRecord } from './shared/stopped-instances.ts';
 import { observeStates, protectedOnes } from './shared/termination.ts';
 
-/** On each instance that may be chosen. */
+/** Stored on each instance that may be chosen. */
 const left = z.strictObject({ template: z.string() });
-/** `own`: the experiment's id; none before it is started, and left out by journals that don't tell. */
+/** `own`: the experiment's id; none before it is started, absent from journals that don't record it. */
 const record = stoppedRecord.extend({ ...left.shape, own: z.array(z.string()).optional() });
 const settings = z.object({ stops: z.array(z.string()) });
 
-/** An experiment of AWS FIS, with a verdict of ours. */
+/** An AWS FIS experiment, with firedrill's verdict. */
 export default defineFault<{ template: string }>({
-  summary: 'starts an experiment template of AWS FIS',
-  description: 'The template may stop and reboot EC2 instances, and wait; others are refused.',
+  summary: 'starts an AWS FIS experiment from a template',
+  description: 'The template may stop EC2 instances, reboot them and wait; any other action is refused.',
   undoneBy: 'stopping the experiment, and starting the instances that it leaves stopped',
   example: { template: 'EXT1a2b3c4d5e6f7', for: '5m' },
   schema: z.strictObject({
-    template: z.string().regex(/^EXT\w+$/, { error: 'is not the id of an experiment template; see aws fis list-experiment-templates' }).describe('The id of the experiment template. `select` chooses nothing here: it says what the template may hit at most'),
+    template: z.string().regex(/^EXT\w+$/, { error: 'is not the id of an experiment template; see aws fis list-experiment-templates' }).describe('The id of the experiment template. `select` does not choose targets here: it limits what the template may hit'),
   }),
   selects: ['role', 'zone', 'notZone', 'tags', 'names'],
   looksFromNodes: true,
@@ -49,7 +49,7 @@ export default defineFault<{ template: string }>({
       return {
         draws: all,
         there: some,
-        marked: some.flatMap(({ name, state, tags }) => (state === 'running' ? (alreadyTagged(shortName(name), tags) ?? []) : [`the template may choose ${shortName(name)}, which is ${state}; let it filter by State.Name: running, or name others`])),
+        marked: some.flatMap(({ name, state, tags }) => (state === 'running' ? (alreadyTagged(shortName(name), tags) ?? []) : [`the template may choose ${shortName(name)}, which is ${state}; add the filter State.Name: running, or target other instances`])),
       };
     });
     const refusals = whyRefused(template);
@@ -66,7 +66,7 @@ export default defineFault<{ template: string }>({
       targets,
       draws,
       says:
-        `start an experiment of ${spec.template} by AWS FIS: ${steps.join(', then ')} (undone: stopped, which can't be tried before, and instances started again${lost.length === 0 ? '' : ` where they still exist; Auto Scaling takes a stopped instance for dead and replaces ${listed(lost.map(({ name }) => shortName(name)), 3)}`})${stops.size === 0 ? '' : lostByStopping}` +
+        `start an AWS FIS experiment from ${spec.template}: ${steps.join(', then ')} (undone by stopping it, which can't be tested in advance, and starting the instances again${lost.length === 0 ? '' : ` if they still exist; Auto Scaling treats a stopped instance as dead and replaces ${listed(lost.map(({ name }) => shortName(name)), 3)}`})${stops.size === 0 ? '' : lostByStopping}` +
         saysOfKeys(inventory.volumes.filter(({ attachment }) => stops.has(attachment?.instanceId ?? ''))),
       undo: {
         fault: spec.id,
@@ -83,7 +83,7 @@ export default defineFault<{ template: string }>({
       ...(rebooted.length > 0 ? await planRestarts(rebooted, inventory, world) : {}),
       objections: [
         ...refusals,
-        ...(strange.length > 0 ? [`the template may choose ${listed(strange.map(({ name }) => shortName(name)), 3)}, which select does not mean, or this drill has hit before; change one of them`] : []),
+        ...(strange.length > 0 ? [`the template may choose ${listed(strange.map(({ name }) => shortName(name)), 3)}, which select does not match or this drill has already hit; change the template or select`] : []),
         ...(await protectedOnes(known.filter(({ id }) => stops.has(id)), ['disableApiStop'], world)),
         ...(marked.length > 0 ? marked : there.flatMap(({ name, tags }) => noRoomFor(shortName(name), tags, { template: spec.template }, world.environment.name))),
       ],
@@ -104,7 +104,7 @@ export default defineFault<{ template: string }>({
     await context.amend({ ...marked, own: [id] });
     context.allMarked?.();
     const chosen = new Set((await whenChosen(id, draws, context)).map(({ instance }) => instance));
-    context.spare(ids.filter((one) => !chosen.has(one)), 'AWS FIS has chosen others');
+    context.spare(ids.filter((one) => !chosen.has(one)), 'AWS FIS chose other instances');
   },
 
   async observe(plan, context) {
@@ -112,7 +112,7 @@ export default defineFault<{ template: string }>({
     const rebooted = plan.targets.filter(({ id }) => !stops.includes(id));
     const stopped = await observeStates(plan.targets.filter(({ id }) => stops.includes(id)), context);
     const all = rebooted.length === 0 ? stopped : [...stopped, ...(await seenToRestart({ ...plan, targets: rebooted }, context))];
-    // The template itself may say that they are started again.
+    // The template itself may start them again.
     return all.map((one) => ({ ...one, inForce: true }));
   },
 
@@ -131,7 +131,7 @@ export default defineFault<{ template: string }>({
     for (const id of experiments) ended.push(await endExperiment(id, instances.map((one) => one.id), context));
     const hit = [...new Set(ended.flatMap((one) => one.hit))].map((id) => instances.find((one) => one.id === id) ?? { id, name: id });
     const started = await startAgain(known, context, hit);
-    return [...(ended.length === 0 ? ['no experiment of this run was started'] : ended.map(({ says }) => says)), ...started].join('; ');
+    return [...(ended.length === 0 ? ['this run started no experiment'] : ended.map(({ says }) => says)), ...started].join('; ');
   },
 
   fromTags(fault, things) {
@@ -150,7 +150,7 @@ export default defineFault<{ template: string }>({
   },
 });
 
-/** @throws ExpectedError when there is none of that id */
+/** @throws ExpectedError when there is no such template */
 async function templateOf({ id, template }: { readonly id: string; readonly template: string }, world: World): Promise<FisTemplate> {
   try {
     return await (await world.fis()).template(template);
@@ -160,7 +160,7 @@ async function templateOf({ id, template }: { readonly id: string; readonly temp
   }
 }
 
-/** Those that host healthy voters of etcd before all others. */
+/** Instances that host healthy etcd voters come first. */
 function worstFirst(instances: readonly Instance[], inventory: Inventory): Instance[] {
   const voters = new Set(inventory.etcd?.members.flatMap((member) => (isHealthy(member, inventory) ? (member.instanceId ?? []) : [])));
   return [...instances].sort((a, b) => Number(voters.has(b.id)) - Number(voters.has(a.id)));

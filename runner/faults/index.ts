@@ -1,2 +1,2 @@
-/** The faults, a file each: its name is the kind. `shared/` has what several of them need. */
+/** One file per fault, named after its kind. `shared/` holds code that several of them use. */
 export {};

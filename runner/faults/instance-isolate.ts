@@ -5,7 +5,7 @@ import { codeOf, type Ec2Client, type NetworkInterface } from '../platform/index
 import { alreadyTagged, awsCommand, inTags, waitOutStaleTags, ownershipFilter, ownershipTagsFor, noRoomFor, onceVisible, ownIds, readLeft, removeOnceFree, undoWithinMs } from '../recovery/index.ts';
 import { planDoors, seenIsolated } from './shared/etcd-sightings.ts';
 
-/** On our security group, which is there before the first interface is put under it. */
+/** Stored on our security group, which is created before any interface is moved to it. */
 const left = z.strictObject({
   vpc: z.string(),
   interfaces: z.array(z.strictObject({ id: z.string(), instance: z.string(), name: z.string(), groups: z.array(z.string()) })),
@@ -13,15 +13,15 @@ const left = z.strictObject({
 const record = left.extend({
   fault: z.string(),
   lastsMs: z.number(),
-  /** The ids of our security groups: none before it is made, and left out by journals that don't tell. */
+  /** The ids of our security groups: empty until it is created, absent from journals that don't record it. */
   own: z.array(z.string()).optional(),
 });
 type Isolation = z.output<typeof record>;
 
-/** Nobody can reach these machines, and they reach nobody: new connections, that is. */
+/** Blocks new connections to and from these machines. */
 export default defineFault({
   summary: 'blocks new connections to and from EC2 instances',
-  description: 'Replaces their security groups by an empty one. Connections that are already open may survive.',
+  description: 'Replaces their security groups with an empty one. Connections that are already open may survive.',
   undoneBy: 'restoring the original security groups',
   triesUndo: true,
   example: { for: '1m', select: { role: 'etcd', follower: true, pick: 1 } },
@@ -62,14 +62,14 @@ export default defineFault({
       targets,
       ...(await planDoors(targets, inventory, world)),
       says:
-        `isolate ${picked.map(({ name }) => shortName(name)).join(', ')}: an empty security group in place of their own ` +
-        '(ModifyNetworkInterfaceAttribute, undone with the original groups); connections that are open and tracked stay open',
+        `isolate ${picked.map(({ name }) => shortName(name)).join(', ')}: replace their security groups with an empty one ` +
+        '(ModifyNetworkInterfaceAttribute, undone by restoring the original groups); open, tracked connections stay open',
       undo: { fault: spec.id, lastsMs: spec.for ?? 0, ...toUndo, own: [] },
       objections: [
-        ...(vpcs.length > 1 ? [`the instances are in ${vpcs.length} VPCs (${vpcs.join(', ')}), and a security group belongs to one; use a fault for each`] : []),
+        ...(vpcs.length > 1 ? [`the instances are in ${vpcs.length} VPCs (${vpcs.join(', ')}), but a security group belongs to a single VPC; use one fault per VPC`] : []),
         ...marked,
         ...noRoomFor('our security group', undefined, toUndo, world.environment.name),
-        ...bare.map(({ name }) => `${shortName(name)} has no network interface that EC2 tells of`),
+        ...bare.map(({ name }) => `${shortName(name)} has no network interface according to EC2`),
       ],
     };
   },
@@ -80,7 +80,7 @@ export default defineFault({
     const { world, clock, run, signal } = context;
     const ec2 = await world.ec2();
     const own = await ec2.createSecurityGroup(
-      { name: nameFor(fault, run), description: 'made by firedrill: lets nothing through', vpc, tags: inTags(ownershipTagsFor(fault, lastsMs, { vpc, interfaces }, context)) },
+      { name: nameFor(fault, run), description: 'created by firedrill: allows no traffic', vpc, tags: inTags(ownershipTagsFor(fault, lastsMs, { vpc, interfaces }, context)) },
       signal,
     );
     await context.amend({ ...planned, own: [own] });
@@ -112,25 +112,25 @@ export default defineFault({
     const restore = (inUse: boolean): Promise<void> => restoreInterfaces(ec2, interfaces, { own: ids, inUse, said, changed }, signal);
     if (ids.length === 0) {
       await restore(false);
-      return [...said.values(), 'no security group of this run was made: nobody was cut off'].join('; ');
+      return [...said.values(), 'this run created no security group: nothing was cut off'].join('; ');
     }
     await removeOnceFree(
       {
         ids,
         restore,
         remove: (id) => ec2.deleteSecurityGroup(id, signal),
-        otherwise: `the security groups of ${interfaces.map(({ name, id }) => `${name} (${id})`).join(', ')} are not as they were: something is still under ours (${ids.join(', ')})`,
+        otherwise: `the security groups of ${interfaces.map(({ name, id }) => `${name} (${id})`).join(', ')} are not restored: something still uses ours (${ids.join(', ')})`,
         async strangers() {
           const under = (await ec2.networkInterfaces({ 'group-id': ids }, signal)).filter(({ id }) => !interfaces.some((one) => one.id === id));
-          return under.length === 0 ? undefined : `somebody has put ${under.map(({ id }) => id).join(', ')} under our security group ${ids.join(', ')}, which lets nothing through; give that other groups and delete ours`;
+          return under.length === 0 ? undefined : `someone has attached ${under.map(({ id }) => id).join(', ')} to our security group ${ids.join(', ')}, which allows no traffic; move it to other groups and delete ours`;
         },
       },
       context,
     );
     for (const what of changed.values()) context.notAsBefore?.(what);
-    // EC2 has deleted ours, which nothing was under.
-    for (const { id, name } of interfaces) if (!said.has(id) && !changed.has(id)) context.hadEnded?.(`${name} was given its groups back by somebody else`);
-    return [...said.values(), 'our security group is deleted'].join('; ');
+    // EC2 deleted our group, so nothing was using it.
+    for (const { id, name } of interfaces) if (!said.has(id) && !changed.has(id)) context.hadEnded?.(`the security groups of ${name} were restored by someone else`);
+    return [...said.values(), 'deleted our security group'].join('; ');
   },
 
   fromTags(fault, things) {
@@ -146,7 +146,7 @@ export default defineFault({
       ),
 });
 
-/** Groups that are those of a run, or gone: an undo would leave the machine cut off, or could not give them back. */
+/** Groups that belong to a run or no longer exist: the undo would leave the machine cut off, or could not restore them. */
 async function notTheirOwn(ec2: Ec2Client, interfaces: readonly NetworkInterface[], nameOf: (instance: string | undefined) => string): Promise<string[]> {
   const ids = [...new Set(interfaces.flatMap(({ groups }) => groups))];
   const there = ids.length === 0 ? [] : await ec2.securityGroups({ 'group-id': ids });
@@ -154,56 +154,56 @@ async function notTheirOwn(ec2: Ec2Client, interfaces: readonly NetworkInterface
     groups.flatMap((id) => {
       const group = there.find((one) => one.id === id);
       const what = `security group ${id} of ${nameOf(instance)}`;
-      return (group ? alreadyTagged(what, group.tags) : `${what} is not there: EC2 still reports an old state; try again in some minutes`) ?? [];
+      return (group ? alreadyTagged(what, group.tags) : `${what} does not exist: EC2 is still reporting stale data; try again in a few minutes`) ?? [];
     }),
   );
 }
 
-/** By which it is found where its tags aren't told of yet. */
+/** Lets us find the group before its tags are visible. */
 function nameFor(fault: string, run: FaultContext['run']): string {
   return `firedrill ${run.id} ${fault}`;
 }
 
 interface Restoring {
   readonly own: readonly string[];
-  /** EC2 says that something is under our group: then what looks as before is told of from before the change. */
+  /** EC2 says our group is still in use, so an interface that looks restored is stale data from before the change. */
   readonly inUse: boolean;
   /** By interface. */
   readonly said: Map<string, string>;
-  /** What others have done, by interface. */
+  /** Changes made by others, by interface. */
   readonly changed: Map<string, string>;
 }
 
-/** Only where our group still is: what somebody else has set since stays. */
+/** Only touches interfaces that still have our group: changes that others have made since are kept. */
 async function restoreInterfaces(ec2: Ec2Client, interfaces: Isolation['interfaces'], { own, inUse, said, changed }: Restoring, signal: AbortSignal): Promise<void> {
   changed.clear();
   const there = await ec2.networkInterfaces({ 'network-interface-id': interfaces.map(({ id }) => id) }, signal);
-  for (const { id, name } of interfaces) if (!there.some((one) => one.id === id)) changed.set(id, `${name} has no interface ${id} any more`);
+  for (const { id, name } of interfaces) if (!there.some((one) => one.id === id)) changed.set(id, `${name} no longer has interface ${id}`);
   for (const now of there) {
     const { name, groups } = interfaces.find(({ id }) => id === now.id)!;
     const others = now.groups.filter((id) => !own.includes(id));
     const isOurs = others.length < now.groups.length;
     const isAsBefore = !isOurs && sameGroups(others, groups);
     if (!isOurs && !isAsBefore) {
-      const what = `${name} has groups that somebody else gave it (${others.join(', ')}): left as it is`;
-      // It may be what we have left of somebody's choice.
+      const what = `${name} has security groups that someone else assigned (${others.join(', ')}): left unchanged`;
+      // This may be what remains after we removed our group from someone else's selection.
       if (!said.has(now.id)) said.set(now.id, what);
       changed.set(now.id, said.get(now.id)!);
     }
     if (!isOurs && !(isAsBefore && inUse)) continue;
     const isTheirs = others.length > 0 && isOurs;
     const lost = await setGroups(ec2, { ...now, name }, isTheirs ? others : groups, signal);
-    said.set(now.id, isTheirs ? `${name} keeps what somebody else gave it (${others.join(', ')}), without our group` : `${name} has its groups back`);
+    said.set(now.id, isTheirs ? `${name} keeps the groups that someone else assigned (${others.join(', ')}), without our group` : `restored the security groups of ${name}`);
     if (lost.length === 0) continue;
-    said.set(now.id, `${said.get(now.id)}, but for ${lost.join(', ')}, which somebody has deleted`);
+    said.set(now.id, `${said.get(now.id)}, except ${lost.join(', ')}, which someone has deleted`);
     changed.set(now.id, said.get(now.id)!);
   }
 }
 
 /**
- * Nothing else may have been under a group while the machine was under ours, so that it could be deleted.
+ * While the machine was in our group, its original groups may have been unused, so someone could have deleted them.
  *
- * @returns those that are gone; the others are set
+ * @returns the groups that no longer exist; the others are restored
  */
 async function setGroups(ec2: Ec2Client, { id, name }: { readonly id: string; readonly name: string }, groups: readonly string[], signal: AbortSignal): Promise<string[]> {
   try {
@@ -212,7 +212,7 @@ async function setGroups(ec2: Ec2Client, { id, name }: { readonly id: string; re
   } catch (error) {
     if (!/Group.*NotFound/.test(codeOf(error))) throw error;
     const there = (await ec2.securityGroups({ 'group-id': groups }, signal)).map((group) => group.id);
-    if (there.length === 0) throw new Error(`${name} is still cut off: somebody has deleted all security groups that it had (${groups.join(', ')}); give its interface ${id} others`, { cause: error });
+    if (there.length === 0) throw new Error(`${name} is still cut off: someone has deleted all of its original security groups (${groups.join(', ')}); assign other groups to its interface ${id}`, { cause: error });
     await ec2.setInterfaceGroups(id, there, signal);
     return groups.filter((group) => !there.includes(group));
   }

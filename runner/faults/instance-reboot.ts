@@ -3,13 +3,13 @@ import { shortName } from '../core/index.ts';
 import { defineFault, matchMachines, pickFrom, requireInstances, targetOf } from '../kinds/index.ts';
 import { planRestarts, seenToRestart } from './shared/restart-sightings.ts';
 
-/** EC2 waits some minutes for a system to shut down, and then resets it. */
+/** EC2 gives the OS a few minutes to shut down, then does a hard reset. */
 const hardAfterMs = 5 * 60_000;
 
-/** Restarts the system of machines, as an update of the kernel does: their memory is lost, their disks and addresses stay. */
+/** Reboots machines, as a kernel update does: memory is lost, disks and addresses stay. */
 export default defineFault({
   summary: 'reboots EC2 instances, as a kernel update does',
-  description: 'What runs on them has to come up again by itself. To EC2 they run all the while: that they rebooted shows in an etcd member on them, or on the machines themselves where the environment says how they are reached.',
+  description: 'Whatever runs on them has to come back up by itself. EC2 reports them as running throughout, so the reboot is detected through an etcd member on them, or on the machines themselves if the environment says how to reach them.',
   example: { select: { role: 'etcd', pick: 1 } },
   schema: z.strictObject({}),
   selects: ['role', 'zone', 'notZone', 'tags', 'names', 'leader', 'follower', 'pick'],
@@ -23,7 +23,7 @@ export default defineFault({
     const targets = picked.map((instance) => ({ ...targetOf(instance, inventory), survives: true as const, silenced: true as const }));
     return {
       targets,
-      says: `reboot ${picked.map(({ name }) => shortName(name)).join(', ')} (RebootInstances, not undone: ${picked.length === 1 ? 'it has' : 'they have'} to come up again)`,
+      says: `reboot ${picked.map(({ name }) => shortName(name)).join(', ')} (RebootInstances, not undone: ${picked.length === 1 ? 'it has' : 'they have'} to come back up)`,
       undo: null,
       objections: [],
       effectWithinMs: hardAfterMs,

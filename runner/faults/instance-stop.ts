@@ -6,7 +6,7 @@ import { keyPermission, saysOfKeys } from './shared/encrypted-volumes.ts';
 import { isReplaced, lostByStopping, startAgain, stoppedRecord } from './shared/stopped-instances.ts';
 import { observeStates, protectedOnes } from './shared/termination.ts';
 
-/** On each instance. They are marked in one call, as alike. */
+/** Stored on each instance. All get the same tags, in one call. */
 const left = z.strictObject({});
 
 /** Stops machines, as maintenance does: the disk stays, processes and memory don't. */
@@ -36,7 +36,7 @@ export default defineFault({
     const healing =
       replaced.length === 0
         ? 'started again afterwards'
-        : `started again afterwards where it still exists; Auto Scaling takes a stopped instance for dead and replaces ${replaced.map(({ name }) => shortName(name)).join(', ')}`;
+        : `started again afterwards if it still exists; Auto Scaling treats a stopped instance as dead and replaces ${replaced.map(({ name }) => shortName(name)).join(', ')}`;
     return {
       targets: picked.map((instance) => ({
         ...targetOf(instance, inventory),

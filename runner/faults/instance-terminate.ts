@@ -7,19 +7,19 @@ type How = 'crash' | 'shutdown' | 'orderly';
 
 const calls: Readonly<Record<How, string | undefined>> = {
   crash: undefined,
-  shutdown: 'TerminateInstances after a shutdown of the system',
+  shutdown: 'TerminateInstances after an OS shutdown',
   orderly: 'TerminateInstanceInAutoScalingGroup',
 };
 
-/** Kills machines: their processes, their addresses, all that is not on a volume of its own. */
+/** Kills machines: their processes, their addresses, and all data that is not on a separate volume. */
 export default defineFault<{ how: How }>({
-  summary: 'terminates EC2 instances, as a crash or in an orderly way',
+  summary: 'terminates EC2 instances, abruptly or gracefully',
   example: { how: 'shutdown', select: { role: 'etcd', pick: 1 } },
   schema: z.strictObject({
     how: z
       .enum(['crash', 'shutdown', 'orderly'])
       .default('crash')
-      .describe('`crash` ends the machine at once, `shutdown` lets its system shut down first, `orderly` goes through its Auto Scaling Group, which replaces it sooner'),
+      .describe('`crash` kills the machine at once, `shutdown` lets the OS shut down first, `orderly` goes through its Auto Scaling Group, which replaces it sooner'),
   }),
   selects: ['role', 'zone', 'notZone', 'tags', 'names', 'pick'],
   permissions: { iam: [...termination.permissions.iam, 'autoscaling:TerminateInstanceInAutoScalingGroup'] },
@@ -37,7 +37,7 @@ export default defineFault<{ how: How }>({
       settings: { how: spec.how },
       objections: [
         ...(await termination.objections(picked, world)),
-        ...groupless.map(({ name }) => `${shortName(name)} belongs to no Auto Scaling Group that could end it in order; use how: crash`),
+        ...groupless.map(({ name }) => `${shortName(name)} is not in an Auto Scaling Group, which how: orderly needs; use how: crash`),
       ],
     };
   },

@@ -10,7 +10,7 @@ import { asksFor, delayKeys, delayText, untilInForce } from './shared/mesh-delay
 import { podNames } from './shared/pod-killing.ts';
 import { readPod } from './shared/pod-sightings.ts';
 
-/** On each pod, in the patch that tells it to delay. */
+/** Stored on each pod by the patch that requests the delay. */
 const left = z.strictObject({ delay: z.string() });
 const record = z.strictObject({
   fault: z.string(),
@@ -19,19 +19,19 @@ const record = z.strictObject({
   pods: z.array(z.strictObject({ namespace: z.string(), name: z.string(), uid: z.string() })),
 });
 
-/** How long a proxy may take to do it and to say so. */
+/** How long a proxy may take to apply the delay and confirm it. */
 const proxyMs = 30_000;
 
-/** Requests take longer on their way, as over a bad line: nothing fails, and everything behind them waits. */
+/** Requests take longer, as over a bad link: nothing fails, but everything that depends on them waits. */
 export default defineFault<{ delay: number; of: string[]; share: string }>({
   summary: 'makes node-local proxies delay requests',
   undoneBy: 'telling the proxies to stop',
   example: { delay: '300ms', of: ['web.shop'], for: '2m', select: { namespace: 'shop', owner: 'daemonset/agent', pick: 1 } },
   schema: z.strictObject({
-    delay: duration.default(200).describe('How long each request is held back'),
+    delay: duration.default(200).describe('How long each request is delayed'),
     of: z.array(z.string().regex(/^[a-z0-9-]+\.[a-z0-9-]+$/, { error: 'give a service and its namespace, such as accounts.bank' })).default([])
-      .describe('The services concerned, such as `accounts.bank`; by default all'),
-    share: share.default('100%').describe('The share of requests that is delayed'),
+      .describe('The services to delay, such as `accounts.bank`; defaults to all'),
+    share: share.default('100%').describe('The share of requests to delay'),
   }),
   selects: daemonSelects,
   needs: ['kubernetes'],
@@ -44,13 +44,13 @@ export default defineFault<{ delay: number; of: string[]; share: string }>({
     const objections = live.map((pod, index): string | undefined => {
       const name = `pod ${picked[index]!.name}`;
       const annotations = pod?.metadata?.annotations ?? {};
-      if (annotations[delayKeys.takes] !== 'true') return `${name} does not say that it can be told to delay: it has no annotation ${delayKeys.takes}: "true"`;
-      return alreadyAnnotated(name, annotations) ?? (annotations[delayKeys.delay] === undefined ? undefined : `${name} has been told to delay by somebody else: ${annotations[delayKeys.delay]}`);
+      if (annotations[delayKeys.takes] !== 'true') return `${name} does not support delays: it lacks the annotation ${delayKeys.takes}: "true"`;
+      return alreadyAnnotated(name, annotations) ?? (annotations[delayKeys.delay] === undefined ? undefined : `${name} already has a delay set by someone else: ${annotations[delayKeys.delay]}`);
     });
     const what = `${spec.share === '100%' ? '' : `${spec.share} of `}requests${spec.of.length > 0 ? ` for ${spec.of.join(', ')}` : ''}`;
     return {
       targets: picked.map((pod) => ({ ...podTarget(pod), survives: true as const })),
-      says: `delay ${what} by ${formatDuration(spec.delay)} in ${podNames(picked)} on ${picked.map(({ node }) => node).join(', ')} (undone: no delay)`,
+      says: `delay ${what} by ${formatDuration(spec.delay)} in ${podNames(picked)} on ${picked.map(({ node }) => node).join(', ')} (undone by removing the delay)`,
       undo: {
         fault: spec.id,
         lastsMs: spec.for ?? 0,
@@ -77,7 +77,7 @@ export default defineFault<{ delay: number; of: string[]; share: string }>({
       } catch (error) {
         if (!isGone(error) && !isConflict(error)) throw error;
         context.spare([uid], `${name} is gone`);
-        context.note(`pod ${name} in ${namespace} had gone before it was told to delay`);
+        context.note(`pod ${name} in ${namespace} disappeared before the delay could be set`);
       }
     }
     await forgetPods(known, pods.filter((pod) => !told.includes(pod)).map(({ uid }) => uid), context);
@@ -85,14 +85,14 @@ export default defineFault<{ delay: number; of: string[]; share: string }>({
     for (const pod of told) await untilInForce(client, pod, delay, proxyMs, context);
   },
 
-  /** What the proxy says of itself; whether requests take longer is what the drill's probes measure. */
+  /** What the proxy itself reports; the drill's probes measure whether requests really take longer. */
   async observe({ targets, undo }, context) {
     const { delay } = record.parse(undo);
     return Promise.all(
       targets.map(async (target) => {
         const pod = await readPod(target, context);
         const took = pod?.metadata?.annotations?.[delayKeys.inForce] === delay;
-        return { id: target.id, took, inForce: took || !pod, says: pod ? `the proxy of ${target.name} says that it ${took ? 'delays requests' : 'delays none'}` : `${target.name} is gone` };
+        return { id: target.id, took, inForce: took || !pod, says: pod ? `the proxy of ${target.name} reports that it ${took ? 'is delaying requests' : 'is not delaying requests'}` : `${target.name} is gone` };
       }),
     );
   },
@@ -102,13 +102,13 @@ export default defineFault<{ delay: number; of: string[]; share: string }>({
     const { signal } = context;
     const client = await context.world.kubernetes();
     const own = await ownAmong<V1Pod>(client, pods.map((pod) => ({ resource: resources.pods, ...pod })), fault, context, (pod) => asksFor(pod) === delay);
-    if (own.length === 0) return 'nothing to undo: no pod carries the annotations of this run';
+    if (own.length === 0) return 'nothing to undo: no pod has the annotations of this run';
     const said: string[] = [];
-    // All are told before the first is waited for: none delays longer than it must.
+    // Tell all proxies before waiting for any, so that none delays longer than necessary.
     const ours = own.filter(({ object }) => [undefined, delay].includes(asksFor(object)));
     for (const { ref, object } of ours) {
       if (asksFor(object) === undefined) {
-        context.hadEnded?.(`${ref.name} was told by somebody else to delay nothing`);
+        context.hadEnded?.(`the delay on ${ref.name} was removed by someone else`);
         continue;
       }
       const { uid, resourceVersion } = object.metadata!;
@@ -120,9 +120,9 @@ export default defineFault<{ delay: number; of: string[]; share: string }>({
       if (isOurs) await untilInForce(client, { namespace, name, uid }, undefined, proxyMs, context);
       const stillThere = (await client.find<V1Pod>(one.ref, { signal }))?.metadata?.uid === uid;
       if (stillThere) await client.merge(one.ref, { metadata: { uid, annotations: noAnnotations } }, { signal });
-      if (stillThere && !isOurs) context.notAsBefore?.(`${name} was told to delay by somebody else`);
+      if (stillThere && !isOurs) context.notAsBefore?.(`${name} has a delay set by someone else`);
       if (!stillThere) said.push(`${name} is gone`);
-      else said.push(isOurs ? `${name} delays nothing any more` : `${name} was told to delay by somebody else: left as it is`);
+      else said.push(isOurs ? `removed the delay from ${name}` : `${name} has a delay set by someone else: left unchanged`);
     }
     return said.join('; ');
   },
@@ -130,7 +130,7 @@ export default defineFault<{ delay: number; of: string[]; share: string }>({
   fromTags(fault, things) {
     const found = readLeft(things, 'pods', left);
     const delays = new Set(found.map(({ left: { delay } }) => delay));
-    if (delays.size > 1) throw new Error(`told to delay by ${[...delays].join(' and ')} by one fault`);
+    if (delays.size > 1) throw new Error(`one fault set conflicting delays: ${[...delays].join(' and ')}`);
     return { fault, lastsMs: 0, delay: [...delays][0] ?? '', pods: found.map(({ namespace = '', name, id: uid }) => ({ namespace, name, uid })) };
   },
 

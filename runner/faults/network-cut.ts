@@ -10,22 +10,22 @@ interface Cut {
 
 const drop = ['counter drop'];
 
-/** What is dropped: with `in` and `out` a machine still hears, or is heard, and connections that are open hang half-open. */
+/** What is dropped. With `in` or `out`, the other direction still works, so open connections hang half-open. */
 function effectsOf({ direction }: Cut): PacketEffects {
   return { ...(direction === 'out' ? {} : { arriving: drop }), ...(direction === 'in' ? {} : { leaving: drop }) };
 }
 
-const ways = { both: 'both ways', in: 'what they send does not arrive', out: 'what it sends does not arrive' };
+const ways = { both: 'both ways', in: 'incoming packets only', out: 'outgoing packets only' };
 
 export default changesMachines<Cut & { peers?: PeersSelect }, Cut & Peers>({
   summary: 'cuts machines off from others, in one direction or both',
-  description: 'Packets are dropped on the machines themselves, also those of open connections and of containers. The SSH connection of firedrill is left alone.',
-  undoneBy: 'removing the rules of nftables that drop packets',
+  description: 'Packets are dropped on the machines themselves, including those of open connections and containers. The SSH connection of firedrill is not affected.',
+  undoneBy: 'removing the nftables rules that drop packets',
   example: { for: '20s', select: { leader: true }, peers: { role: 'etcd' }, direction: 'in' },
   schema: z.strictObject({
-    peers: peersSchema.optional().describe('From which machines, selected in the same words; by default all others. Machines that are selected together stay connected'),
-    direction: z.enum(['both', 'in', 'out']).default('both').describe('With `in` nothing arrives from the peers, with `out` nothing arrives there'),
-    ports: portsSchema.optional().describe('Only what goes to or comes from these ports; by default everything'),
+    peers: peersSchema.optional().describe('The machines to cut them off from, with the same keys as `select`; defaults to all others. Machines that are selected together stay connected'),
+    direction: z.enum(['both', 'in', 'out']).default('both').describe('`in` drops packets from the peers, `out` drops packets to them'),
+    ports: portsSchema.optional().describe('Only traffic to or from these ports; defaults to all traffic'),
   }),
 
   settle: ({ peers, direction, ports, ...spec }, context, targets) => ({ direction, ...(ports && { ports }), ...peersOf(spec, peers, targets, context) }),
@@ -37,11 +37,11 @@ export default changesMachines<Cut & { peers?: PeersSelect }, Cut & Peers>({
     begin: makesRules(key, { hosts: cut.hosts ?? [], on: onPorts(cut.ports) }, effectsOf(cut)),
     restore: removesRules(key),
     seen: `${countsHits(key, { absent: 'nothing is cut off', knocks: knocksAt(cut.hosts, cut.ports) })}
-if [ "$hits" = 0 ]; then echo 'not no packet to or from the peers came by that could be dropped'; else echo "took $hits packets were dropped"; fi`,
+if [ "$hits" = 0 ]; then echo 'not there has been no packet to or from the peers to drop'; else echo "took $hits packets were dropped"; fi`,
   }),
 
   objections: ({ hosts }, places) => neverOnNetwork(hosts, places),
 
   says: ({ peerNames, direction, ports }, names) =>
-    `cut ${names} off from ${peerNames}${ports ? ` on port ${ports.join(', ')}` : ''} (${ways[direction]}; undone by removing the rules, by the machine itself if need be)`,
+    `cut ${names} off from ${peerNames}${ports ? ` on port ${ports.join(', ')}` : ''} (${ways[direction]}; undone by removing the rules, which the machine does itself if necessary)`,
 });

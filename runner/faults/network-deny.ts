@@ -12,23 +12,23 @@ import { readPod } from './shared/pod-sightings.ts';
 type Direction = 'both' | 'ingress' | 'egress';
 const typesOf: Readonly<Record<Direction, readonly PolicyType[]>> = { both: ['Ingress', 'Egress'], ingress: ['Ingress'], egress: ['Egress'] };
 
-/** On each pod, and on each policy that is made after them; a policy's namespace is that of its pods, and those may be gone by then. */
+/** Stored on each pod, and on each policy created afterwards: a policy is in the namespace of its pods, which may be gone by the undo. */
 const left = z.strictObject({
   types: z.array(z.string()),
   pods: z.array(z.strictObject({ namespace: z.string(), name: z.string(), uid: z.string() })),
 });
 const record = left.extend({ fault: z.string(), lastsMs: z.number() });
 
-/** The label by which our policy finds the pods that it cuts off: theirs may be those of pods that were not picked. */
+/** The label that our policy selects on. The pods' own labels may also match pods that were not picked. */
 const cutOff = 'firedrill.dev/cut-off';
 
-/** Pods that nobody can reach, and that reach nobody, while they run on as if nothing were. */
+/** Pods keep running but can neither be reached nor reach anything. */
 export default defineFault<{ direction: Direction }>({
   summary: 'cuts Kubernetes pods off with a NetworkPolicy',
   undoneBy: 'deleting the policy',
   example: { direction: 'ingress', for: '1m', select: { namespace: 'shop', owner: 'deployment/web', pick: 1 } },
   schema: z.strictObject({
-    direction: z.enum(['both', 'ingress', 'egress']).default('both').describe('With `ingress` nobody reaches the pods, with `egress` they reach nobody'),
+    direction: z.enum(['both', 'ingress', 'egress']).default('both').describe('`ingress` blocks traffic to the pods, `egress` blocks traffic from them'),
   }),
   selects: podSelects,
   needs: ['kubernetes'],
@@ -48,14 +48,14 @@ export default defineFault<{ direction: Direction }>({
     const policies = await Promise.all(namespacesOf(picked).map((namespace) => client.all<V1NetworkPolicy, V1NetworkPolicy>(resources.networkpolicies, { namespace }, (policy) => policy)));
     const types = typesOf[spec.direction];
     const objections = [
-      ...picked.filter(({ hostNetwork }) => hostNetwork).map(({ name }) => `${name} uses its node's network, which policies don't touch`),
+      ...picked.filter(({ hostNetwork }) => hostNetwork).map(({ name }) => `${name} uses the host network, which policies don't apply to`),
       ...picked.filter(({ hostNetwork }) => !hostNetwork).flatMap((pod) => whyNothingIsCut(pod, types, policies.flat()) ?? []),
       ...picked.flatMap(({ name }, index) => alreadyAnnotated(`pod ${name}`, live[index]?.metadata?.annotations) ?? []),
     ];
     return {
-      // Who can only ask nobody answers all the same.
+      // A pod with only its egress blocked still answers.
       targets: picked.map((pod) => ({ ...podTarget(pod), survives: true as const, ...(types.includes('Ingress') && { silenced: true as const, isCutOff: true as const }) })),
-      says: `cut ${podNames(picked)} off (${types.join(' and ')}): a NetworkPolicy of our own (undone: deleted); pods that replace them are not cut off`,
+      says: `cut ${podNames(picked)} off (${types.join(' and ')}) with a temporary NetworkPolicy (undone by deleting it); replacement pods are not cut off`,
       undo: { fault: spec.id, lastsMs: spec.for ?? 0, types, pods: picked.map(({ namespace, name, uid }) => ({ namespace, name, uid })) },
       objections,
       ...(objections.length > 0 ? {} : await planLooks(picked, types, { inventory, world })),
@@ -94,20 +94,20 @@ export default defineFault<{ direction: Direction }>({
       try {
         await context.strike(inIt.map(({ uid }) => uid), () => patiently(context, () => client.create(resources.networkpolicies, namespace, policy, { signal })));
       } catch (error) {
-        // One of the tries before may have been heard.
+        // An earlier attempt may have succeeded.
         const there = isConflict(error) ? await client.find<V1NetworkPolicy>({ resource: resources.networkpolicies, namespace, name }, { signal }) : undefined;
         if (!there || !isOwn(there, fault, context)) throw error;
       }
     }
   },
 
-  /** Connections that worked have to fail. Of a pod of which nothing can be seen the others tell: it is the same policy. */
+  /** Connections that worked must now fail. A pod that can't be checked is judged by the others, since the policy is the same. */
   async observe({ targets, before, undo }, context) {
     const { types } = record.parse(undo);
     const checks = checksSchema.parse(before);
     const look = async (target: Target, its: ConnectionCheck[]): Promise<Omit<Sighting, 'id'>> => {
       const seen = await seenCut(its, target.name, types, context);
-      // Who has its name by now was never cut off.
+      // A new pod with the same name was never cut off.
       return seen.took || (await readPod(target, context)) ? seen : { took: false, inForce: true, says: `${target.name} is gone` };
     };
     const looks = new Map(await Promise.all(targets.flatMap((target) => (checks[target.id] ? [look(target, checks[target.id]!).then((seen) => [target.id, seen] as const)] : []))));
@@ -115,7 +115,7 @@ export default defineFault<{ direction: Direction }>({
     const isInForce = others.every(({ took, inForce = took }) => inForce);
     return targets.map(({ id, name }) => {
       const all = others.length > 0 && others.every(({ took }) => took);
-      return { id, ...(looks.get(id) ?? { took: all, inForce: isInForce, says: `${name} can't be asked; ${all ? 'the others are' : 'not all others are'} cut off` }) };
+      return { id, ...(looks.get(id) ?? { took: all, inForce: isInForce, says: `${name} can't be checked; ${all ? 'the others are' : 'not all others are'} cut off` }) };
     });
   },
 
@@ -136,11 +136,11 @@ export default defineFault<{ direction: Direction }>({
       const ref = { resource: resources.networkpolicies, namespace, name };
       const policy = await client.find<V1NetworkPolicy>(ref, { signal });
       if (!policy) {
-        if (own.length > 0) context.hadEnded?.(`network policy ${name} in ${namespace} was deleted by somebody else`);
+        if (own.length > 0) context.hadEnded?.(`network policy ${name} in ${namespace} was deleted by someone else`);
         continue;
       }
       if (!isOwn(policy, fault, context)) {
-        context.notAsBefore?.(`network policy ${name} in ${namespace} does not carry our tags any more: left as it is`);
+        context.notAsBefore?.(`network policy ${name} in ${namespace} no longer has our tags: left unchanged`);
         continue;
       }
       try {
@@ -150,12 +150,12 @@ export default defineFault<{ direction: Direction }>({
         if (!isPassing(error) && !signal.aborted) await unlabel(own);
         throw error;
       }
-      if (await client.find(ref, { signal })) throw new Error(`network policy ${name} in ${namespace} is still there`);
+      if (await client.find(ref, { signal })) throw new Error(`network policy ${name} in ${namespace} still exists`);
       said.push(`deleted network policy ${name} in ${namespace}`);
     }
-    // The labels last: while they are there, the next undo knows that there may be a policy.
+    // Remove the labels last: they tell the next undo that there may be a policy.
     await unlabel(own);
-    return said.length > 0 ? said.join('; ') : 'nothing to delete: there is no network policy of this run';
+    return said.length > 0 ? said.join('; ') : 'nothing to delete: this run has no network policy';
   },
 
   fromTags(fault, things) {
@@ -174,13 +174,13 @@ export default defineFault<{ direction: Direction }>({
   },
 });
 
-/** How it will be seen that the pods are cut off, each way for itself, or why it can't be. */
+/** How to verify that the pods are cut off, for each direction, or why that is not possible. */
 async function planLooks(picked: readonly Pod[], types: readonly PolicyType[], { inventory, world }: Pick<PlanContext, 'inventory' | 'world'>): Promise<Pick<FaultPlan, 'before' | 'unobservable'>> {
   const others = neighboursOf(picked, inventory);
   const found = await Promise.all(picked.map((pod) => Promise.all(types.toReversed().map((type) => findCheck(pod, type, { others, inventory, world })))));
   const checks = found.map((ways) => ways.filter((way) => typeof way !== 'string'));
   if (checks.some((ways) => ways.length > 0)) return { before: Object.fromEntries(checks.flatMap((ways, index) => (ways.length > 0 ? [[picked[index]!.uid, ways]] : []))) };
-  return { unobservable: `whether the network plugin enforces the policy can't be seen: ${[...new Set(found[0])].join('; ')}` };
+  return { unobservable: `firedrill cannot check whether the network plugin enforces the policy: ${[...new Set(found[0])].join('; ')}` };
 }
 
 function namespacesOf(pods: readonly { readonly namespace: string }[]): string[] {

@@ -9,7 +9,7 @@ import { checksLanes, countsLate, endsLanes, slowEffects, startsLanes, type Slow
 
 interface Settings extends Slowness, Partial<Peers> {
   readonly ports?: readonly number[] | undefined;
-  /** Without peers: the addresses of the other machines of the platform, or their names. Whether they are slowed is seen by these. */
+  /** Without peers: the addresses or names of the platform's other machines. Traffic to them shows whether the fault took effect. */
   readonly known?: readonly string[] | undefined;
 }
 
@@ -17,20 +17,20 @@ const usualDelayMs = 200;
 const withDefault = ({ delay, jitter, loss, duplicates, bandwidth }: Slowness): Slowness =>
   (delay ?? jitter ?? loss ?? duplicates ?? bandwidth) === undefined ? { delay: usualDelayMs } : { delay, jitter, loss, duplicates, bandwidth };
 
-/** A machine that answers late, and at times not at all. */
+/** A machine that answers late, and sometimes not at all. */
 export default changesMachines<Slowness & { peers?: PeersSelect; ports?: readonly number[] }, Settings>({
-  summary: 'delays, loses, duplicates or throttles packets of machines',
-  description: 'Changes what the machines send; loss and bandwidth also what arrives there, that of containers included. The SSH connection of firedrill is left alone.',
-  undoneBy: 'removing the queues and rules that it made',
+  summary: 'delays, drops, duplicates or throttles packets on machines',
+  description: 'Affects outgoing packets; loss and bandwidth also affect incoming ones. Container traffic is included. The SSH connection of firedrill is not affected.',
+  undoneBy: 'removing the queues and rules that it created',
   example: { for: '1m', select: { role: 'etcd', zone: 'any' }, loss: '10%' },
   schema: z.strictObject({
-    delay: positiveDuration.optional().describe('How much later each packet leaves; `200ms` where nothing else is given'),
-    jitter: positiveDuration.optional().describe('By how much the delay varies, up and down'),
-    loss: share.optional().describe('The share of packets that is lost, in each direction'),
-    duplicates: share.optional().describe('The share of packets that is sent twice'),
-    bandwidth: z.string().regex(/^[1-9]\d*(\.\d+)?[kmg]bit$/, { error: 'give bits a second, such as 512kbit, 10mbit or 1gbit' }).optional().describe('What fits through, such as `10mbit`, in each direction'),
-    peers: peersSchema.optional().describe('Only between the selected machines and these; by default to everybody'),
-    ports: portsSchema.optional().describe('Only what goes to or comes from these ports; by default everything'),
+    delay: positiveDuration.optional().describe('How long each outgoing packet is delayed; `200ms` if no other effect is given'),
+    jitter: positiveDuration.optional().describe('How much the delay varies, up and down'),
+    loss: share.optional().describe('The share of packets to drop, in each direction'),
+    duplicates: share.optional().describe('The share of packets to send twice'),
+    bandwidth: z.string().regex(/^[1-9]\d*(\.\d+)?[kmg]bit$/, { error: 'give bits per second, such as 512kbit, 10mbit or 1gbit' }).optional().describe('The bandwidth limit, such as `10mbit`, in each direction'),
+    peers: peersSchema.optional().describe('Only traffic between the selected machines and these; defaults to all traffic'),
+    ports: portsSchema.optional().describe('Only traffic to or from these ports; defaults to all traffic'),
   }),
 
   settle({ delay, jitter, loss, duplicates, bandwidth, ports, peers, ...spec }, context, targets) {
@@ -44,11 +44,11 @@ export default changesMachines<Slowness & { peers?: PeersSelect; ports?: readonl
     const slowness = withDefault(settings);
     const effects = slowEffects(key, slowness);
     return {
-      check: `${checksRules(effects)}${'peers' in settings ? '' : checksDefaultRoute('say in the drill between whom, such as peers: { role: etcd }')}\n${checksLanes(key, slowness, 'loss and bandwidth work without it')}`,
+      check: `${checksRules(effects)}${'peers' in settings ? '' : checksDefaultRoute('name the peers in the drill, such as peers: { role: etcd }')}\n${checksLanes(key, slowness, 'loss and bandwidth work without it')}`,
       begin: `${makesRules(key, { hosts: hosts ?? 'everybody', known, on: onPorts(ports) }, effects)}\n${startsLanes(key, slowness, hosts)}`,
       restore: `${removesRules(key)}\n${endsLanes(key)}`,
-      seen: `${countsHits(key, { absent: 'the network is as quick as ever', knocks: knocksAt(hosts ?? known, ports), more: countsLate(key) })}
-if [ "$hits" = 0 ]; then echo 'not no packet was hit yet'; else echo "took $hits packets were hit"; fi`,
+      seen: `${countsHits(key, { absent: 'the network is not slowed down', knocks: knocksAt(hosts ?? known, ports), more: countsLate(key) })}
+if [ "$hits" = 0 ]; then echo 'not no packet has been affected yet'; else echo "took $hits packets were affected"; fi`,
     };
   },
 
@@ -60,9 +60,9 @@ if [ "$hits" = 0 ]; then echo 'not no packet was hit yet'; else echo "took $hits
       delay !== undefined && `${formatDuration(delay)} late`,
       jitter !== undefined && `up to ${formatDuration(jitter)} early or late`,
       loss !== undefined && `${loss} lost`,
-      duplicates !== undefined && `${duplicates} twice`,
+      duplicates !== undefined && `${duplicates} duplicated`,
       bandwidth !== undefined && `at most ${bandwidth}/s`,
     ].filter((one) => one !== false);
-    return `slow down the network of ${names}${peerNames === undefined ? '' : ` with ${peerNames}`}${ports ? ` on port ${ports.join(', ')}` : ''}: packets ${how.join(', ')} (undone by removing queues and rules, by the machine itself if need be)`;
+    return `slow down the network of ${names}${peerNames === undefined ? '' : ` with ${peerNames}`}${ports ? ` on port ${ports.join(', ')}` : ''}: packets ${how.join(', ')} (undone by removing queues and rules, which the machine does itself if necessary)`;
   },
 });

@@ -9,12 +9,12 @@ import { askBudgets, evict, evictionRules } from './shared/eviction.ts';
 import { podNames } from './shared/pod-killing.ts';
 import { goneWithinMs, seenToEnd } from './shared/pod-sightings.ts';
 
-/** On each node that was not cordoned before, in the patch that cordons it. */
+/** Stored on each node that was not already cordoned, by the patch that cordons it. */
 const left = z.strictObject({});
 const record = z.strictObject({
   fault: z.string(),
   lastsMs: z.number(),
-  /** Those that were not cordoned before. */
+  /** The nodes that were not already cordoned. */
   nodes: z.array(z.strictObject({ name: z.string(), uid: z.string() })),
 });
 const settings = z.object({ withinMs: z.number() });
@@ -27,7 +27,7 @@ export default defineFault<{ within: number; force: boolean; deleteEmptyDirData:
   schema: z.strictObject({
     within: positiveDuration.default(30_000).describe('How long to retry an eviction that a disruption budget refuses'),
     force: z.boolean().default(false).describe('Also evicts pods that no controller would recreate'),
-    deleteEmptyDirData: z.boolean().default(true).describe('Evicts pods although their `emptyDir` volumes are lost; with `false` the drill is refused instead'),
+    deleteEmptyDirData: z.boolean().default(true).describe('Evicts pods even though their `emptyDir` volumes are lost; with `false` the drill is refused instead'),
   }),
   selects: ['node', 'labels', 'zone', 'notZone', 'names', 'pick'],
   needs: ['kubernetes'],
@@ -38,7 +38,7 @@ export default defineFault<{ within: number; force: boolean; deleteEmptyDirData:
     const cluster = clusterOf(inventory, spec.id);
     const movable = matchPods(cluster, {}).filter(({ mirror, workload }) => !mirror && !workload?.startsWith('daemonset/'));
     const evictable = movable.filter(({ workload }) => spec.force || workload !== undefined);
-    // To drain a node that is empty already would show nothing.
+    // Draining an empty node would prove nothing.
     const occupied = matchNodes(cluster, select).filter(({ name }) => evictable.some(({ node }) => node === name));
     const picked = pickFrom(occupied, select.pick ?? 'all', rng);
     requireTargets(picked, spec.select, spec.id, 'node with a pod to evict', cluster.nodes);
@@ -51,7 +51,7 @@ export default defineFault<{ within: number; force: boolean; deleteEmptyDirData:
       targets: [...picked.map((node) => ({ ...nodeTarget(node), survives: true as const })), ...pods.map(podTarget)],
       says:
         `drain ${picked.map(({ name }) => name).join(', ')}: cordon (undone by uncordon) and evict ${count(pods.length, 'pod')} (not undone); DaemonSet and static ` +
-        `pods stay; what a disruption budget refuses is tried again for ${formatDuration(spec.within)}, then left alone${budgets.says}` +
+        `pods stay; evictions that a disruption budget refuses are retried for ${formatDuration(spec.within)}, then skipped${budgets.says}` +
         (alone.length === 0 ? '' : spec.force ? `; nothing replaces ${podNames(alone)}` : `; ${podNames(alone)} ${alone.length === 1 ? 'stays' : 'stay'}, as nothing would bring ${alone.length === 1 ? 'it' : 'them'} back (force: true evicts)`) +
         (losing.length === 0 ? '' : `; the emptyDir volumes of ${podNames(losing)} are lost`),
       undo: { fault: spec.id, lastsMs: spec.for ?? 0, nodes: cordons.map(({ name, uid }) => ({ name, uid })) },
@@ -89,18 +89,18 @@ export default defineFault<{ within: number; force: boolean; deleteEmptyDirData:
     const nodes = targets.filter(({ kind }) => kind === 'node').map(async ({ id, name }) => {
       const node = await client.find<V1Node>({ resource: resources.nodes, name }, { signal: context.signal });
       const took = node?.metadata?.uid !== id || node.spec?.unschedulable === true;
-      return { id, took, says: took ? `${name} takes no new pods` : `${name} takes new pods` };
+      return { id, took, says: took ? `${name} is cordoned` : `${name} is not cordoned` };
     });
     return [...(await Promise.all(nodes)), ...(await seenToEnd(targets.filter(({ kind }) => kind === 'pod'), context))];
   },
 
   async undo(undoRecord, context) {
     const { fault, nodes } = record.parse(undoRecord);
-    if (nodes.length === 0) return 'nothing to uncordon: all were cordoned before';
+    if (nodes.length === 0) return 'nothing to uncordon: all were already cordoned';
     const client = await context.world.kubernetes();
     const refs = nodes.map(({ name, uid }) => ({ resource: resources.nodes, name, uid }));
     const own = await ownAmong<V1Node>(client, refs, fault, context, ({ spec }) => spec?.unschedulable === true);
-    if (own.length === 0) return 'nothing to uncordon: no node carries the annotations of this run';
+    if (own.length === 0) return 'nothing to uncordon: no node has the annotations of this run';
     const said: string[] = [];
     for (const { ref, object } of own) {
       const cordoned = object.spec?.unschedulable === true;
@@ -109,7 +109,7 @@ export default defineFault<{ within: number; force: boolean; deleteEmptyDirData:
       const patch = { metadata: { uid, resourceVersion, annotations: noAnnotations }, ...(cordoned ? { spec: { unschedulable: null } } : {}) };
       const { spec } = await client.merge<V1Node>(ref, patch, { signal: context.signal });
       if (spec?.unschedulable === true) throw new Error(`node ${ref.name} is still cordoned`);
-      const others = `${ref.name} was uncordoned by somebody else`;
+      const others = `${ref.name} was uncordoned by someone else`;
       if (!cordoned) context.hadEnded?.(others);
       said.push(cordoned ? `uncordoned ${ref.name}` : others);
     }
@@ -121,7 +121,7 @@ export default defineFault<{ within: number; force: boolean; deleteEmptyDirData:
   byHand: (undoRecord, environment) => record.parse(undoRecord).nodes.map(({ name }) => kubectl(environment, 'uncordon', name)),
 });
 
-/** Those that keep something in an emptyDir. The inventory knows no volumes, so their nodes' pods are read once more. */
+/** The pods that use an emptyDir. The inventory has no pod volumes, so the pods of their nodes are read again. */
 async function withEmptyDir(pods: readonly Pod[], world: World): Promise<Pod[]> {
   const client = await world.kubernetes();
   const { base, name } = resources.pods;

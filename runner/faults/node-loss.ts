@@ -3,7 +3,7 @@ import { count, type Instance } from '../core/index.ts';
 import { clusterOf, defineFault, isOwnPod, matchNodes, nodeInventoryRules, pickFrom, podTarget, requireTargets, targetOf } from '../kinds/index.ts';
 import { termination } from './shared/termination.ts';
 
-/** A node whose machine is gone, with all pods on it. Nobody tells the API: the node's lease just stops. */
+/** A node's machine dies, with all its pods. The API is not notified: the node just stops renewing its lease. */
 export default defineFault({
   summary: 'terminates the EC2 instances of Kubernetes nodes',
   description: 'All pods on them are lost. Instances are found by the `spec.providerID` of the nodes.',
@@ -54,5 +54,5 @@ export default defineFault({
 
 function noMachine(node: string, instanceId: string | undefined): string {
   if (instanceId === undefined) return `node ${node} has no spec.providerID that names an EC2 instance: its machine can't be found`;
-  return `node ${node} is instance ${instanceId}, which EC2 does not tell of as running here; is this the cluster of this AWS account?`;
+  return `node ${node} is instance ${instanceId}, which EC2 does not list as running here; does this cluster belong to this AWS account?`;
 }

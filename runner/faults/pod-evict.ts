@@ -8,12 +8,12 @@ import { goneWithinMs, seenToEnd } from './shared/pod-sightings.ts';
 
 const settings = z.object({ graceSeconds: z.number().optional(), withinMs: z.number() });
 
-/** Pods that are asked to go, as for maintenance. */
+/** Pods are evicted, as for maintenance. */
 export default defineFault<{ graceSeconds?: number; within: number }>({
   summary: 'evicts Kubernetes pods, respecting disruption budgets',
   example: { within: '1m', select: { namespace: 'shop', owner: 'deployment/web', pick: 2 } },
   schema: z.strictObject({
-    graceSeconds: z.int().min(0).optional().describe('Seconds between SIGTERM and SIGKILL; by default as the pod says'),
+    graceSeconds: z.int().min(0).optional().describe('Seconds between SIGTERM and SIGKILL; defaults to the pod\'s grace period'),
     within: positiveDuration.default(30_000).describe('How long to retry an eviction that a disruption budget refuses'),
   }),
   selects: podSelects,
@@ -27,7 +27,7 @@ export default defineFault<{ graceSeconds?: number; within: number }>({
     const budgets = await askBudgets(picked.filter(({ mirror }) => !mirror), world);
     return {
       targets: picked.map(podTarget),
-      says: `evict ${podNames(picked)} (not undone: ${replacedBy(picked)}); what a disruption budget refuses is tried again for ${formatDuration(spec.within)}, then left alone${budgets.says}`,
+      says: `evict ${podNames(picked)} (not undone: ${replacedBy(picked)}); evictions that a disruption budget refuses are retried for ${formatDuration(spec.within)}, then skipped${budgets.says}`,
       undo: null,
       waitsMs: spec.within,
       effectWithinMs: goneWithinMs(picked, spec.graceSeconds),

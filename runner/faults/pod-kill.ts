@@ -3,12 +3,12 @@ import { clusterOf, defineFault, matchPods, pickFrom, podSelects, podTarget, req
 import { mirrorObjections, podKilling } from './shared/pod-killing.ts';
 import { goneWithinMs, seenToEnd } from './shared/pod-sightings.ts';
 
-/** Pods that are deleted, as by somebody at a keyboard: disruption budgets are not asked. */
+/** Pods are deleted, as with `kubectl delete`: disruption budgets don't apply. */
 export default defineFault<{ graceSeconds?: number }>({
   summary: 'deletes Kubernetes pods, ignoring disruption budgets',
   example: { graceSeconds: 0, select: { namespace: 'shop', owner: 'deployment/web', pick: 1 } },
   schema: z.strictObject({
-    graceSeconds: z.int().min(0).optional().describe('Seconds between SIGTERM and SIGKILL, `0` for none; by default as the pod says'),
+    graceSeconds: z.int().min(0).optional().describe('Seconds between SIGTERM and SIGKILL, `0` for none; defaults to the pod\'s grace period'),
   }),
   selects: podSelects,
   needs: ['kubernetes'],

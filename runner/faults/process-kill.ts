@@ -9,17 +9,17 @@ import { findsProcesses, identityLibrary, placedProcessSchema, processSchema, ty
 import { findsRestarters } from './shared/restarts.ts';
 
 const settingsSchema = z.object({ places: z.array(z.object({ target: z.string(), machine: machineRef })) });
-/** By target: which processes are meant, and those that it was while planning, with number, start time and name of each. */
+/** By target: which processes are selected, and the PID, start time and name of each at planning time. */
 const beforeSchema = z.record(z.string(), z.object({ process: placedProcessSchema, processes: z.array(z.string()), services: z.string().optional() }));
 
-/** Processes that end without a word, as in a crash, or when the kernel runs out of memory. */
+/** Processes die without warning, as in a crash or an OOM kill. */
 export default defineFault<{ process?: ProcessRef; restartedBy?: string }>({
-  summary: 'kills processes on machines, which others start again',
-  description: 'A plan says who starts them again: a systemd unit with `Restart=`, a container with a restart policy, a kubelet, or a supervisor such as runit. Where it finds nobody, it refuses.',
+  summary: 'kills processes on machines, for their supervisor to restart',
+  description: 'The plan shows what will restart them: a systemd unit with `Restart=`, a container with a restart policy, a kubelet, or a supervisor such as runit. If it finds none, the drill is refused.',
   example: { select: { leader: true } },
   schema: z.strictObject({
-    process: processSchema.optional().describe('The processes, on the machines that are selected; by default the selected members of etcd'),
-    restartedBy: z.string().min(1).optional().describe('Who starts them again, where the plan finds nobody, such as `a loop in our image`'),
+    process: processSchema.optional().describe('The processes on the selected machines; defaults to the selected etcd members'),
+    restartedBy: z.string().min(1).optional().describe('What restarts them, if the plan cannot find out, such as `a loop in our image`'),
   }),
   selects: machineSelects,
   permissions: { iam: [] },
@@ -31,7 +31,7 @@ export default defineFault<{ process?: ProcessRef; restartedBy?: string }>({
     const restarters = [...new Set(places.flatMap(({ facts }) => facts['restarter'] ?? spec.restartedBy ?? []))];
     return {
       targets: targets.map((target) => ({ ...target, silenced: true as const })),
-      says: `kill ${placeNames(chosen)} (SIGKILL, not undone: ${restarters.join(', ') || 'nobody'} starts ${targets.length === 1 ? 'it' : 'them'} again)`,
+      says: `kill ${placeNames(chosen)} (SIGKILL, not undone: ${restarters.join(', ') || 'nothing'} restarts ${targets.length === 1 ? 'it' : 'them'})`,
       undo: null,
       settings: { places: places.map(({ target, machine }) => ({ target, machine })) },
       before: Object.fromEntries(places.map(({ target, process, processes, facts: { services } }) => [target, { process, processes, ...(services !== undefined && { services }) }])),
@@ -74,7 +74,7 @@ done <<'firedrill-end'
 ${processes.join('\n')}
 firedrill-end`;
 
-/** One call for all: a parent that outlives its children for a moment starts others. */
+/** One call for all: a parent that outlives its children even briefly would start new ones. */
 const killing = (processes: readonly string[]): string => `${identityLibrary}
 there=
 ${each(processes, 'if runs "$pid" "$since"; then there="$there $pid"; fi')}
@@ -83,10 +83,10 @@ kill -KILL $there && exit
 ${each(processes, 'if runs "$pid" "$since" && ! kill -0 "$pid"; then exit 1; fi')}`;
 
 const seenToEnd = (processes: readonly string[]): string => `${identityLibrary}
-${each(processes, 'if runs "$pid" "$since"; then echo "not still runs ($comm, $pid)"; exit; fi')}
-echo 'took has ended'`;
+${each(processes, 'if runs "$pid" "$since"; then echo "not is still running ($comm, $pid)"; exit; fi')}
+echo 'took has exited'`;
 
-/** Kills these very processes, and none that has the number of one by now. */
+/** Kills exactly these processes, never one that has reused a PID. */
 async function kill({ target, name, machine, processes }: ProcessesToKill, { world, signal, strike, spare, note }: InjectContext): Promise<void> {
   const machines = await world.machines();
   const once = (): Promise<string> => machines.act(machine, killing(processes), { signal });
@@ -95,12 +95,12 @@ async function kill({ target, name, machine, processes }: ProcessesToKill, { wor
       return await once();
     } catch (error) {
       if (!(error instanceof MachineUnreachable)) throw error;
-      // The way there may have led through what was killed.
-      note(`trying again: ${error.message}`);
+      // The connection may have depended on the process that was killed.
+      note(`retrying: ${error.message}`);
       return (await once()).replace('gone', '');
     }
   });
   if (said !== 'gone') return;
-  spare([target], 'it had ended before');
-  note(`${name} had ended before it was killed`);
+  spare([target], 'it had already exited');
+  note(`${name} exited before it could be killed`);
 }

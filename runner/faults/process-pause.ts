@@ -6,15 +6,15 @@ import { findsProcesses, processLibrary } from './shared/processes.ts';
 
 const seconds = (ms: number): string => String(ms / 1000);
 
-/** A process that hangs, for the whole time or again and again, as in a long garbage collection. */
+/** A process hangs, for the whole fault or repeatedly, as in a long garbage collection. */
 export default changesMachines<{ pause?: number; every?: number }>({
-  summary: 'pauses processes on machines, once or again and again',
-  description: 'Connections stay open, but nobody answers. With `pause` and `every` the process hangs for a moment, works again, and so on.',
-  undoneBy: 'letting them continue',
+  summary: 'pauses processes on machines, once or repeatedly',
+  description: 'Connections stay open, but nothing answers. With `pause` and `every`, the process alternates between hanging and running.',
+  undoneBy: 'resuming them',
   example: { for: '20s', select: { leader: true } },
   schema: z.strictObject({
-    pause: positiveDuration.optional().describe('With `every`: how long each pause lasts, such as `300ms`; by default the whole fault'),
-    every: positiveDuration.optional().describe('With `pause`: from the beginning of one pause to that of the next, such as `1s`'),
+    pause: positiveDuration.optional().describe('With `every`: how long each pause lasts, such as `300ms`; defaults to the whole fault'),
+    every: positiveDuration.optional().describe('With `pause`: the time from the start of one pause to the start of the next, such as `1s`'),
   }),
   hits: 'processes',
   silences: ({ pause }) => pause === undefined,
@@ -33,14 +33,14 @@ ${pause === undefined || every === undefined ? `${stop}; true` : `(${turns}) < /
       restore: `${library}
 [ -e turns ] && kill "$(cat turns)" 2>/dev/null
 if [ -e processes ]; then ${goOn}; fi
-echo "$(cut -d ' ' -f 3 processes 2>/dev/null | sort -u | tr '\\n' ' ')continues"`,
-      // Who was ended while it was stopped, as by a health check, was not let go on.
+echo "$(cut -d ' ' -f 3 processes 2>/dev/null | sort -u | tr '\\n' ' ')resumed"`,
+      // A process that was killed while stopped, for example by a health check, does not count as resumed.
       seen: `${library}
 if [ ! -e "$d/processes" ]; then
   for pid in $(pids); do
     if [ "$(state_of "$pid")" = T ]; then echo "took process $pid is stopped"; exit; fi
   done
-  echo 'not all processes run'
+  echo 'not all processes are running'
   exit
 fi
 stopped= running=
@@ -49,15 +49,15 @@ while read -r pid since comm; do
   if [ "$(state_of "$pid")" = T ]; then stopped=$pid; else running=$pid; fi
 done < "$d/processes"
 if [ -n "$stopped" ] && { [ -z "$running" ] || [ -e "$d/turns" ]; }; then echo "took process $stopped is stopped"
-elif [ -e "$d/turns" ] && kill -0 "$(cat "$d/turns")" 2>/dev/null; then echo 'idle all processes run between two pauses'
-elif [ -n "$running" ]; then echo "not process $running runs"
-else echo 'idle the stopped processes were ended'; fi`,
+elif [ -e "$d/turns" ] && kill -0 "$(cat "$d/turns")" 2>/dev/null; then echo 'idle all processes are running between two pauses'
+elif [ -n "$running" ]; then echo "not process $running is running"
+else echo 'idle the stopped processes were killed'; fi`,
     };
   },
 
   says: ({ pause, every }, names) =>
-    `pause ${names}${pause === undefined || every === undefined ? '' : ` for ${formatDuration(pause)} every ${formatDuration(every)}`} (SIGSTOP; undone by SIGCONT, by the machine itself if need be)`,
+    `pause ${names}${pause === undefined || every === undefined ? '' : ` for ${formatDuration(pause)} every ${formatDuration(every)}`} (SIGSTOP; undone by SIGCONT, which the machine does itself if necessary)`,
 
   objections: ({ pause, every }) =>
-    (pause === undefined) === (every === undefined) && (pause ?? 0) <= (every ?? 0) ? [] : ['pause and every go together, and pause is the shorter one'],
+    (pause === undefined) === (every === undefined) && (pause ?? 0) <= (every ?? 0) ? [] : ['pause and every must be given together, and pause must be the shorter one'],
 });

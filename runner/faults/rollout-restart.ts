@@ -10,10 +10,10 @@ const restartedBy = 'firedrill.dev/restarted-by';
 type Restartable = keyof typeof resourceOf;
 type Live = V1Deployment | V1StatefulSet | V1DaemonSet;
 
-/** All pods of a workload are replaced, at the pace that the workload itself allows, as `kubectl rollout restart` does. */
+/** Replaces all pods of a workload at the pace that it allows, as `kubectl rollout restart` does. */
 export default defineFault({
   summary: 'restarts Deployments, StatefulSets and DaemonSets',
-  description: 'Works like `kubectl rollout restart`, and does not wait for the end of the rollout.',
+  description: 'Works like `kubectl rollout restart`, and does not wait for the rollout to finish.',
   example: { select: { namespace: 'shop', owner: 'deployment/web' } },
   schema: z.strictObject({}),
   selects: ['namespace', 'labels', 'owner', 'names', 'pick'],
@@ -31,7 +31,7 @@ export default defineFault({
       targets: picked.map((one, index) => ({ ...workloadTarget(one, takenAtOnce(one, live[index])), survives: true as const })),
       says:
         `restart ${picked.map(({ ref, namespace }) => `${ref} in ${namespace}`).join(', ')}: every pod is replaced, at the pace that its update ` +
-        'strategy allows (not undone); the drill goes on once that has begun',
+        'strategy allows (not undone); the drill continues once the rollout has started',
       undo: null,
       objections: picked.flatMap((one, index) => whyNothingRestarts(one, live[index]) ?? []),
     };
@@ -40,7 +40,7 @@ export default defineFault({
   async inject({ targets }, context) {
     const client = await context.world.kubernetes();
     const restartedAt = new Date(context.clock.wall()).toISOString().replace(/\.\d+/, '');
-    // No marks: the pods would inherit them, and marks are for what is to be restored.
+    // No ownership marks: the pods would inherit them, and there is nothing to restore.
     const annotations = { 'kubectl.kubernetes.io/restartedAt': restartedAt, [restartedBy]: context.run.id };
     for (const target of targets) {
       const { namespace, name, id: uid } = target;
@@ -58,7 +58,7 @@ export default defineFault({
         const isOurs = live?.metadata?.uid === id && live.spec?.template.metadata?.annotations?.[restartedBy] === run.id;
         const isSeen = (live?.status?.observedGeneration ?? 0) >= (live?.metadata?.generation ?? 0);
         const pods = isOurs && isSeen ? newPodsOf(live) : 0;
-        return { id, took: pods > 0, says: isOurs ? `${workload} has ${pods} pods of the new template` : `${workload} has another template by now` };
+        return { id, took: pods > 0, says: isOurs ? `${workload} has ${pods} pods with the new template` : `${workload} now has a different template` };
       }),
     );
   },
@@ -72,7 +72,7 @@ function resourceOfTarget({ workload = '' }: Target): Resource {
   return resourceOf[workload.split('/')[0] as Restartable];
 }
 
-/** How many pods its controller has made of its newest template. */
+/** How many pods the controller has created from the newest template. */
 function newPodsOf({ status }: Live): number {
   if (!status) return 0;
   return ('updatedNumberScheduled' in status ? status.updatedNumberScheduled : 'updatedReplicas' in status ? status.updatedReplicas : 0) ?? 0;
@@ -87,24 +87,24 @@ function strategyOf(live: Live | undefined): string | undefined {
 /** Why a new pod template would replace none of its pods. */
 function whyNothingRestarts({ ref, desired }: Workload, live: Live | undefined): string | undefined {
   const spec = live?.spec;
-  if (desired === 0) return `${ref} has no pods that could be restarted`;
+  if (desired === 0) return `${ref} has no pods to restart`;
   if (strategyOf(live) === 'OnDelete') return `${ref} has update strategy OnDelete: nothing would restart its pods; use pod-kill`;
-  if (spec && 'paused' in spec && spec.paused) return `${ref} is paused: nothing would restart its pods before kubectl rollout resume ${quoted(ref)}`;
+  if (spec && 'paused' in spec && spec.paused) return `${ref} is paused: nothing would restart its pods until you run kubectl rollout resume ${quoted(ref)}`;
   const partition = spec && 'updateStrategy' in spec ? (spec.updateStrategy?.rollingUpdate as { partition?: number } | undefined)?.partition : undefined;
   if (partition !== undefined && partition >= desired) return `${ref} has an updateStrategy with partition ${partition}: none of its ${desired} pods would be restarted; use pod-kill`;
   return undefined;
 }
 
-/** How many of its pods the update strategy lets go at once. */
+/** How many pods the update strategy allows to be down at once. */
 function takenAtOnce({ kind, desired }: Workload, live: Live | undefined): number {
   const strategy = strategyOf(live);
   if (strategy === 'Recreate') return desired;
   if (strategy === 'OnDelete') return 0;
   const isDeployment = kind === 'deployment';
   const { maxUnavailable = isDeployment ? '25%' : 1, maxSurge = isDeployment ? '25%' : 0 } = paceOf(live);
-  // Of a Deployment a part of a pod counts for nothing, of the others for a whole one.
+  // Deployments round down; the others round up.
   const most = (isDeployment ? Math.floor : Math.ceil)(partOf(maxUnavailable, desired));
-  // Where none may go and none may come before it, one goes all the same.
+  // If both maxUnavailable and maxSurge come to 0, one pod is taken down anyway.
   const least = Math.ceil(partOf(maxSurge, desired)) === 0 ? 1 : 0;
   return Math.min(desired, Math.max(most, least));
 }
@@ -115,7 +115,7 @@ function paceOf(live: Live | undefined): { readonly maxUnavailable?: number | st
   return ('strategy' in spec ? spec.strategy?.rollingUpdate : 'updateStrategy' in spec ? spec.updateStrategy?.rollingUpdate : undefined) ?? {};
 }
 
-/** Of a number or a percentage, as Kubernetes writes either. */
+/** Accepts a number or a percentage, as Kubernetes does. */
 function partOf(amount: number | string, all: number): number {
   return typeof amount === 'number' ? amount : (all * Number.parseFloat(amount)) / 100;
 }

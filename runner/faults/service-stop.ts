@@ -3,13 +3,13 @@ import { quoted } from '../../scenarios/shell.ts';
 import { changesMachines } from './shared/machine-change.ts';
 import { findsProcesses } from './shared/processes.ts';
 
-/** What would start the units again, and what is stopped with them and not started with them. */
+/** Finds the units, those that would restart them, and those that are stopped with them but not started with them. */
 const findsUnits = `
 if ! [ -d /run/systemd/system ]; then
-  echo 'refused: no systemd runs there; use process-pause or process-kill'
+  echo 'refused: systemd is not running there; use process-pause or process-kill'
   exit
 fi
-[ "$(id -u)" = 0 ] || echo 'refused: only root may stop units: log in as root, or as one that sudo asks no password'
+[ "$(id -u)" = 0 ] || echo 'refused: only root may stop units: log in as root, or as a user with passwordless sudo'
 units=
 add() {
   for unit; do
@@ -23,14 +23,14 @@ for pid in $(pids); do
   own=$(unit_of "$pid")
   [ -e "/proc/$pid" ] || continue
   [ -z "$own" ] || add "$own"
-  case " $units " in *" \${own:-none} "*) ;; *) echo "refused: $(cat "/proc/$pid/comm") ($pid) belongs to no systemd service; use process-pause or process-kill" ;; esac
+  case " $units " in *" \${own:-none} "*) ;; *) echo "refused: $(cat "/proc/$pid/comm") ($pid) is not part of a systemd service; use process-pause or process-kill" ;; esac
 done
 [ -z "$units" ] || echo "fact: units $units"`;
 
-/** A service that is stopped in an orderly way, as by somebody at a keyboard, and that nobody starts again. */
+/** A service is stopped gracefully, as by an operator, and nothing restarts it. */
 export default changesMachines<object>({
-  summary: 'stops systemd services on machines in an orderly way',
-  description: 'Their sockets and timers, which would start them again, are stopped too, and so are the units that need them.',
+  summary: 'gracefully stops systemd services on machines',
+  description: 'Sockets and timers that would restart them are stopped too, as are the units that depend on them.',
   undoneBy: 'starting them again',
   example: { for: '30s', select: { leader: true } },
   schema: z.strictObject({}),
@@ -39,22 +39,22 @@ export default changesMachines<object>({
 
   scripts(_settings, { process, facts }) {
     const all = (facts['units'] ?? '').split(' ');
-    // A socket can't be opened for a service that runs already, and opens one that is stopped first.
+    // A socket can't be started while its service is running, so sockets go first.
     const isService = (unit: string): boolean => unit.endsWith('.service');
     const triggers = all.filter((unit) => !isService(unit)).map(quoted).join(' ');
     const services = all.filter(isService).map(quoted).join(' ');
     const units = `${triggers} ${services}`.trim();
     return {
       check: `${findsProcesses(process!)}\n${findsUnits}`,
-      // Stopping may take its time, which is seen.
+      // Stopping may take a while; `seen` checks for it.
       begin: `systemctl stop --no-block ${units}`,
-      // Where somebody has started a service meanwhile, its socket would stay closed.
+      // If someone has started the service in the meantime, its socket would stay closed.
       restore: `${triggers && `systemctl start ${triggers} || { systemctl stop ${services}; systemctl start ${triggers}; }`}
 systemctl start ${services}
 for unit in ${units}; do
   systemctl is-active --quiet "$unit" || { echo "$unit is $(systemctl is-active "$unit")"; exit 1; }
 done
-echo ${units} runs again`,
+echo ${units} is running again`,
       seen: `for unit in ${units}; do
   state=$(systemctl is-active "$unit")
   case $state in inactive | failed) ;; *) echo "not $unit is $state"; exit ;; esac
@@ -63,5 +63,5 @@ echo took ${services} is stopped`,
     };
   },
 
-  says: (_settings, names) => `stop the systemd service of ${names} (systemctl stop; undone by starting it again, by the machine itself if need be)`,
+  says: (_settings, names) => `stop the systemd service of ${names} (systemctl stop; undone by starting it again, which the machine does itself if necessary)`,
 });

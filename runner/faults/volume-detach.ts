@@ -5,23 +5,23 @@ import { codeOf, type Ec2Client, type Ec2Instance } from '../platform/index.ts';
 import { alreadyTagged, awsCommand, inTags, waitOutStaleTags, taggedByAnother, ownershipTagsFor, tagsRecord, noRoomFor, notBegun, restoreAll, readLeft, removeOwnershipTags, undoWithinMs, type Standing } from '../recovery/index.ts';
 import { keyPermission, saysOfKeys } from './shared/encrypted-volumes.ts';
 
-/** On each volume, which forgets where it was. */
+/** Stored on each volume, since a detached volume does not record where it was attached. */
 const left = z.strictObject({
   device: z.string(),
   card: z.number().optional(),
   instance: z.string(),
   name: z.string(),
-  /** Whether it goes with its instance, which attaching it switches off. */
+  /** Whether it is deleted with its instance; reattaching turns that off. */
   deleteOnTermination: z.literal(true).optional(),
 });
 const volumeRecord = left.extend({ id: z.string() });
 const record = z.strictObject({ fault: z.string(), lastsMs: z.number(), volumes: z.array(volumeRecord), marks: tagsRecord });
 type DetachedVolume = z.output<typeof volumeRecord>;
 
-/** A disk that is gone from under a running process. */
+/** A disk disappears from under a running process. */
 export default defineFault({
   summary: 'detaches the data volumes of running EC2 instances',
-  description: 'By force: nothing is unmounted first.',
+  description: 'The detach is forced: nothing is unmounted first.',
   undoneBy: 'attaching them again',
   triesUndo: true,
   example: { for: '1m', select: { role: 'etcd', follower: true, pick: 1 } },
@@ -55,7 +55,7 @@ export default defineFault({
     const noRoom = volumes.flatMap(({ id, ...where }) => noRoomFor(`volume ${id}`, live.find((one) => one.id === id)?.tags, where, world.environment.name));
     return {
       targets: picked.map((instance) => ({ ...targetOf(instance, inventory), survives: true as const })),
-      says: `take ${volumes.map(({ id, name }) => `${id} from ${name}`).join(', ')} (DetachVolume with force, undone by AttachVolume where nothing else has attached it; a system may need a reboot before it takes a device name again)${saysOfKeys(live)}`,
+      says: `detach ${volumes.map(({ id, name }) => `${id} from ${name}`).join(', ')} (DetachVolume with force, undone by AttachVolume unless something else has attached it; the OS may need a reboot before it can reuse the device name)${saysOfKeys(live)}`,
       undo: { fault: spec.id, lastsMs: spec.for ?? 0, volumes, marks: {} },
       objections: [
         ...marked,
@@ -95,7 +95,7 @@ export default defineFault({
     let standings: readonly Standing[] = [];
     const said = await restoreAll(context, {
       things: volumes,
-      otherwise: `not attached again: ${volumes.map(({ id, name }) => `${id} of ${name}`).join(', ')}`,
+      otherwise: `still not reattached: ${volumes.map(({ id, name }) => `${id} of ${name}`).join(', ')}`,
       steadyMs: 1_000,
       async look() {
         const [now, machines] = await Promise.all([look(), ec2.instances({ ids: volumes.map(({ instance }) => instance), signal })]);
@@ -110,10 +110,10 @@ export default defineFault({
         const answer = await attach(ec2, volume, signal);
         if (answer === 'in use') inUseSinceMs.set(id, sinceMs ?? clock.now());
         if (answer === 'in use' && sinceMs !== undefined && !isLeaving) return `${id} is attached to ${name}`;
-        return answer === 'attached' ? `attached ${id} to ${name} again` : undefined;
+        return answer === 'attached' ? `reattached ${id} to ${name}` : undefined;
       },
     });
-    // By the last look, which was believed: the next one may tell of the past.
+    // Use the last check, which was confirmed: another one may return stale data.
     for (const [index, { instance, device, deleteOnTermination }] of volumes.entries()) {
       if (deleteOnTermination && standings[index] === 'as before') await ec2.setDeleteOnTermination(instance, device, signal);
     }
@@ -141,15 +141,15 @@ function standingOf({ id, instance, name }: DetachedVolume, now: Volume | undefi
   const left = taggedByAnother(id, now.tags, marks?.[id], fault, context);
   if (left !== undefined) return { left };
   if (now.attachment?.state === 'attached') {
-    return now.attachment.instanceId === instance ? 'as before' : { left: `${id} is attached to ${now.attachment.instanceId} by now: left there` };
+    return now.attachment.instanceId === instance ? 'as before' : { left: `${id} is now attached to ${now.attachment.instanceId}: left there` };
   }
   if (now.state !== 'available') return 'between';
   const machine = machines.find((one) => one.id === instance);
   if (machine && !['shutting-down', 'terminated'].includes(machine.state)) return 'ours';
-  return { left: `${id} is free: ${name} (${instance}) is gone, and its replacement attaches it` };
+  return { left: `${id} is unattached: ${name} (${instance}) is gone, and its replacement will attach it` };
 }
 
-/** What is in use may be on its way off, though EC2 still tells that it is attached: it is believed when it is so later, too. */
+/** A volume that EC2 reports as attached may still be detaching. It only counts as attached if it still is after this long. */
 const leavesWithinMs = 15_000;
 
 async function attach(ec2: Ec2Client, { id, device, card, instance }: DetachedVolume, signal: AbortSignal): Promise<'attached' | 'in use' | 'not now'> {
@@ -159,7 +159,7 @@ async function attach(ec2: Ec2Client, { id, device, card, instance }: DetachedVo
   } catch (error) {
     const code = codeOf(error);
     if (code === 'VolumeInUse') return 'in use';
-    // The machine is between two states: the next look tells.
+    // The machine is changing state; the next check will show the result.
     if (['IncorrectState', 'IncorrectInstanceState'].includes(code)) return 'not now';
     throw error;
   }

@@ -4,7 +4,7 @@ import { defineFault, type FaultContext, type InjectContext } from '../kinds/ind
 import { codeOf, type ZonalShift, type ZonalShiftClient } from '../platform/index.ts';
 import { awsCommand, balancerName, cancelShiftByHand, isShiftOf, lateMs, lookUntilFound, notBegun, onceVisible, readLeft, shiftComment, undoWithinMs, waitOutStaleTags, waitUntil, zonalShift } from '../recovery/index.ts';
 
-/** A shift says by itself what it moves, and from where. */
+/** The shift itself records what it moves and from where. */
 const left = z.strictObject({ balancer: z.string() });
 const record = z.strictObject({
   fault: z.string(),
@@ -13,24 +13,24 @@ const record = z.strictObject({
   zone: z.string(),
   zoneId: z.string(),
   minutes: z.number(),
-  /** The ids of the shifts that were begun; left out by journals that don't tell. */
+  /** The ids of the shifts that were started; absent from journals that don't record it. */
   own: z.array(z.string()).optional(),
 });
 const settings = z.object({ names: z.record(z.string(), z.string()) });
 
-/** The shift ends by itself this long after all else should have ended it: not even a lost machine leaves it for long. */
+/** The shift expires this long after it should have been cancelled, so it ends even if the machine that runs firedrill is lost. */
 const graceMinutes = 15;
-/** What AWS lets it last at the most, in minutes: three days. */
+/** The longest shift that AWS allows: three days. */
 const mostMinutes = 72 * 60;
-/** Clients may keep what a name led to for a minute. */
+/** Clients may cache DNS answers for a minute. */
 const effectWithinMs = 3 * 60_000;
 const endsWithinMs = 60_000;
 
-/** What an operator does about a zone that is ill, when nobody can say yet what is wrong with it. */
+/** What an operator does about an unhealthy zone before anyone knows what is wrong with it. */
 export default defineFault({
   responds: true,
   summary: "moves load balancers' traffic away from a zone",
-  description: 'By a zonal shift of the Application Recovery Controller (ARC). It takes effect once the name of the load balancer leads to no address in that zone any more.',
+  description: 'Uses a zonal shift of the Application Recovery Controller (ARC). It has taken effect once the DNS name of the load balancer no longer resolves to an address in that zone.',
   undoneBy: 'cancelling the shift; if that never happens, it ends by itself 15 minutes after it should have been cancelled',
   example: { select: { names: ['front'], zone: 'any' } },
   schema: z.strictObject({}),
@@ -45,7 +45,7 @@ export default defineFault({
   async plan(spec, context) {
     const { world, lastsMs } = context;
     const { names, zone } = spec.select ?? {};
-    if (typeof zone !== 'string') throw new ExpectedError(`response ${spec.id}: select.zone is missing; give the zone that traffic is to be moved away from, such as $zone`);
+    if (typeof zone !== 'string') throw new ExpectedError(`response ${spec.id}: select.zone is missing; give the zone to move traffic away from, such as $zone`);
     const [balancing, shifts, ec2] = [await world.loadBalancing(), await world.zonalShift(), await world.ec2()];
     const all = (await balancing.balancers()).filter(({ type, zones }) => type !== 'gateway' && zones.includes(zone));
     const picked = all.filter(({ name, arn }) => names === undefined || names.includes(name) || names.includes(arn));
@@ -56,14 +56,14 @@ export default defineFault({
     const minutes = Math.min(mostMinutes, Math.ceil(lastsMs / 60_000) + graceMinutes);
     return {
       targets: picked.map(({ name, arn }, index) => ({ kind: 'load-balancer' as const, name, id: arn, zone: '', roles: [], group: undefined, etcdMember: undefined, survives: true as const, tags: tags[index]! })),
-      says: `move traffic of load balancer ${listed(picked.map(({ name }) => name), 3)} away from ${zone} (StartZonalShift, undone by CancelZonalShift, which can't be tried before; it ends by itself after ${minutes} min)`,
+      says: `move traffic of load balancer ${listed(picked.map(({ name }) => name), 3)} away from ${zone} (StartZonalShift, undone by CancelZonalShift, which can't be tested in advance; it expires after ${minutes} min)`,
       undo: { fault: spec.id, balancers: picked.map(({ arn }) => arn), zone, zoneId: zoneId ?? '', minutes, own: [] },
       settings: { names: Object.fromEntries(picked.map(({ arn, dnsName = '' }) => [arn, dnsName])) },
       effectWithinMs,
       objections: [
         ...marked,
-        ...(zoneId === undefined ? [`EC2 does not tell the id of zone ${zone}; look again: firedrill plan`] : []),
-        ...picked.flatMap(({ name, zones }) => (zones.length < 2 ? [`load balancer ${name} is in ${zone} alone, and there is nowhere to move its traffic`] : [])),
+        ...(zoneId === undefined ? [`EC2 did not report the id of zone ${zone}; try again: firedrill plan`] : []),
+        ...picked.flatMap(({ name, zones }) => (zones.length < 2 ? [`load balancer ${name} is only in ${zone}, so there is nowhere to move its traffic`] : [])),
       ],
     };
   },
@@ -85,9 +85,9 @@ export default defineFault({
       targets.map(async ({ id, name }) => {
         const [leadsTo, nodes] = await Promise.all([dns.addresses(names[id]!, signal), ec2.balancerAddresses(id, signal)]);
         const inZone = nodes.filter((node) => node.zone === zone).map(({ address }) => address);
-        if (inZone.length === 0 || leadsTo.length === 0) return { id, took: false, inForce: true, says: `${inZone.length === 0 ? `EC2 tells of no address of load balancer ${name} in ${zone}` : `the name of load balancer ${name} leads nowhere`}` };
+        if (inZone.length === 0 || leadsTo.length === 0) return { id, took: false, inForce: true, says: `${inZone.length === 0 ? `EC2 reports no address for load balancer ${name} in ${zone}` : `the name of load balancer ${name} does not resolve`}` };
         const took = !leadsTo.some((address) => inZone.includes(address));
-        return { id, took, says: `the name of load balancer ${name} leads ${took ? 'nowhere in' : 'on into'} ${zone}` };
+        return { id, took, says: `the name of load balancer ${name} ${took ? 'no longer' : 'still'} resolves to an address in ${zone}` };
       }),
     );
   },
@@ -99,14 +99,14 @@ export default defineFault({
     const shifts = await world.zonalShift();
     const active = async (): Promise<ZonalShift[]> => (await Promise.all(balancers.map((balancer) => shifts.active(balancer, signal)))).flat();
     const ours = async (): Promise<string[]> => (await active()).flatMap((one) => (isShiftOf(one, fault, context) || own?.includes(one.id) ? [one.id] : []));
-    // One that was begun and never told of has our comment.
+    // A shift whose start was never confirmed can be found by our comment.
     const found = own?.length === balancers.length ? [] : await lookUntilFound(context.clock, signal, ours, own ? showsWithinMs : lateMs);
     const begun = [...new Set([...(own ?? []), ...found])];
     if (begun.length === 0) return notBegun;
     const cancelled = await Promise.all(begun.map((id) => cancel(id, shifts, context)));
-    await waitUntil(context, endsWithinMs, `traffic of load balancer ${listed(balancers.map(balancerName), 3)} is still moved away from ${zone}`, async () => (await ours()).length === 0);
-    for (const { resource, awayFrom } of await active()) context.notAsBefore?.(`somebody else has moved traffic of load balancer ${balancerName(resource)} away from ${awayFrom} meanwhile`);
-    return cancelled.some(Boolean) ? `traffic of load balancer ${listed(balancers.map(balancerName), 3)} may go to ${zone} again` : 'nothing to undo: the shift had ended before';
+    await waitUntil(context, endsWithinMs, `traffic of load balancer ${listed(balancers.map(balancerName), 3)} is still shifted away from ${zone}`, async () => (await ours()).length === 0);
+    for (const { resource, awayFrom } of await active()) context.notAsBefore?.(`someone else has shifted traffic of load balancer ${balancerName(resource)} away from ${awayFrom} in the meantime`);
+    return cancelled.some(Boolean) ? `traffic of load balancer ${listed(balancers.map(balancerName), 3)} may go to ${zone} again` : 'nothing to undo: the shift had already ended';
   },
 
   fromTags(fault, things) {
@@ -124,17 +124,17 @@ export default defineFault({
   },
 });
 
-/** What was begun a moment ago may not be told of yet. */
+/** A shift that was just started may not be visible yet. */
 const showsWithinMs = 15_000;
 
-/** Why the traffic of a load balancer can't be moved now; nothing when it can. */
+/** Why the traffic of a load balancer can't be shifted now; empty if it can. */
 async function whyNot({ arn, name }: { readonly arn: string; readonly name: string }, shifts: ZonalShiftClient): Promise<string[]> {
   const movedFrom = await shifts.movedFrom(arn);
-  if (!movedFrom) return [`load balancer ${name} allows no zonal shift; set its attribute zonal_shift.config.enabled to true`];
-  return movedFrom.map((zone) => `traffic of load balancer ${name} is moved away from ${zone} already; cancel that first, or wait for its end: aws arc-zonal-shift list-zonal-shifts --status ACTIVE`);
+  if (!movedFrom) return [`load balancer ${name} does not allow zonal shifts; set its attribute zonal_shift.config.enabled to true`];
+  return movedFrom.map((zone) => `traffic of load balancer ${name} is already shifted away from ${zone}; cancel that shift first, or wait until it ends: aws arc-zonal-shift list-zonal-shifts --status ACTIVE`);
 }
 
-/** An attempt whose answer was lost has begun it all the same: the next one is told of a conflict with our own. */
+/** An attempt whose answer was lost may have started the shift; the retry then conflicts with our own. */
 async function begin(resource: string, { fault, zoneId: awayFrom, minutes }: z.output<typeof record>, context: InjectContext): Promise<string> {
   const { world, signal } = context;
   const shifts = await world.zonalShift();
@@ -148,12 +148,12 @@ async function begin(resource: string, { fault, zoneId: awayFrom, minutes }: z.o
   }
 }
 
-/** @returns whether it was in force until now */
+/** @returns whether it was still active */
 async function cancel(id: string, shifts: ZonalShiftClient, { clock, signal }: FaultContext): Promise<boolean> {
   try {
     return await onceVisible(clock, signal, () => shifts.cancel(id, signal));
   } catch (error) {
-    // One that ended long ago is forgotten. What is in force is looked for afterwards, whatever this says.
+    // AWS forgets shifts that ended long ago. Active ones are checked for afterwards in any case.
     if (codeOf(error) !== 'ResourceNotFoundException') throw error;
     return false;
   }

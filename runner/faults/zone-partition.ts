@@ -16,13 +16,13 @@ type Scope = 'zone' | 'all';
 /** By machine: where it has an interface that is not cut off. */
 const settingsSchema = z.object({ elsewhere: z.record(z.string(), z.string()) });
 
-/** What ties a subnet to the ACL that it had when this was planned; undefined while another is told of. */
+/** The subnet's association with the ACL that it had at planning time; undefined while EC2 reports a different ACL. */
 async function tieOf(ec2: Ec2Client, { id, original }: PartitionRecord['subnets'][number], signal: AbortSignal): Promise<string | undefined> {
   const [acl] = await ec2.networkAcls({ 'association.subnet-id': [id] }, signal);
   return acl?.id === original ? acl.associations.find(({ subnet }) => subnet === id)?.id : undefined;
 }
 
-/** By this role `limits.bystanders` allows pods that are hit apart from their nodes. */
+/** The role under which `limits.bystanders` allows pods that are hit without their nodes. */
 const roleOfPods = 'pods';
 
 /** Pods with an address in these subnets whose node is not hit: those on Fargate, and those with a network interface of their own. */
@@ -40,7 +40,7 @@ function podsIn(subnets: readonly Subnet[], machines: readonly Target[], { kuber
     .map((pod) => ({ ...podTarget(pod), roles: [roleOfPods], ...cutOff }));
 }
 
-/** What is in these subnets besides the machines that we know: NAT gateways, load balancers, databases, … */
+/** What else is in these subnets besides the known machines: NAT gateways, load balancers, databases, … */
 async function othersIn(subnets: readonly string[], { instances }: Inventory, ec2: Ec2Client): Promise<string[]> {
   try {
     const all = await ec2.networkInterfaces({ 'subnet-id': subnets }, undefined, true).catch((error: unknown) => {
@@ -49,20 +49,20 @@ async function othersIn(subnets: readonly string[], { instances }: Inventory, ec
     });
     const others = all.filter(({ instance }) => !instances.some(({ id }) => id === instance));
     const names = [...new Set(others.map(({ id, instance, description }) => instance ?? description ?? id))].sort();
-    return names.length === 0 ? [] : [`also in there, and cut off with it: ${names.join(', ')}`];
+    return names.length === 0 ? [] : [`also in these subnets and cut off: ${names.join(', ')}`];
   } catch (error) {
     if (!isDenied(error)) throw error;
-    return ['what else is in there, such as NAT gateways, load balancers and databases, is not known: ec2:DescribeNetworkInterfaces is not allowed'];
+    return ['what else is in these subnets, such as NAT gateways, load balancers and databases, is unknown: ec2:DescribeNetworkInterfaces is not allowed'];
   }
 }
 
-/** The zone where the leader is now; undefined when there is none, or when it stands in another than the one that was named. */
+/** The leader's current zone; undefined if there is no leader, or it is not in the named zone. */
 function zoneOfLeader(inventory: Inventory, named: ZoneChoice | undefined): string | undefined {
   const [leader] = matchMembers(inventory, { leader: true });
   return named === undefined || named === leader?.zone ? leader?.zone : undefined;
 }
 
-/** A zone without its network. Network ACLs are stateless: live connections break at once, in both directions. */
+/** A zone loses its network. Network ACLs are stateless: open connections break at once, in both directions. */
 export default defineFault<{ scope: Scope; subnets?: Readonly<Record<string, string>> }>({
   summary: 'cuts the subnets of a zone off with a network ACL',
   undoneBy: 'restoring the original ACL',
@@ -70,7 +70,7 @@ export default defineFault<{ scope: Scope; subnets?: Readonly<Record<string, str
   example: { scope: 'all', for: '2m', select: { role: 'etcd', zone: 'any' } },
   schema: z.strictObject({
     scope: z.enum(['zone', 'all']).default('zone').describe('`zone` cuts it off from the other zones of its VPC, `all` from everything'),
-    subnets: z.record(z.string(), z.string().min(1)).optional().describe('Only its subnets with these tags; by default all that the selected machines are in'),
+    subnets: z.record(z.string(), z.string().min(1)).optional().describe('Only the subnets with these tags; defaults to all subnets of the selected machines'),
   }),
   selects: ['role', 'zone', 'tags', 'names', 'leader'],
   permissions: {
@@ -92,7 +92,7 @@ export default defineFault<{ scope: Scope; subnets?: Readonly<Record<string, str
     const { leader, ...rest } = spec.select ?? {};
     const zone = leader === true ? zoneOfLeader(inventory, rest.zone) : rest.zone;
     if (typeof zone !== 'string') {
-      throw new ExpectedError(`fault ${spec.id}: say which zone is cut off, with select.zone, or with select.leader: true for that of the etcd leader`);
+      throw new ExpectedError(`fault ${spec.id}: choose the zone to cut off with select.zone, or with select.leader: true for the zone of the etcd leader`);
     }
     const found = matchInstances(inventory, { ...rest, zone });
     requireInstances(found, spec, inventory);
@@ -106,7 +106,7 @@ export default defineFault<{ scope: Scope; subnets?: Readonly<Record<string, str
     const selected = found.filter(isThere);
     const vpcs = [...new Set(mine.map(({ vpc }) => vpc))];
     const vpc = vpcs[0];
-    if (vpc === undefined) throw new ExpectedError(`fault ${spec.id}: EC2 tells no subnet of ${selected.map(({ name }) => shortName(name)).join(', ')}`);
+    if (vpc === undefined) throw new ExpectedError(`fault ${spec.id}: EC2 reports no subnet for ${selected.map(({ name }) => shortName(name)).join(', ')}`);
     const all = await ec2.subnets({ 'vpc-id': [vpc] });
     const { acls, marked } = await waitOutStaleTags(context, async () => {
       const now = await ec2.networkAcls({ 'vpc-id': [vpc] });
@@ -142,10 +142,10 @@ export default defineFault<{ scope: Scope; subnets?: Readonly<Record<string, str
         own: [],
       },
       objections: [
-        ...(vpcs.length > 1 ? [`the subnets are in ${vpcs.length} VPCs (${vpcs.join(', ')}), and an ACL belongs to one; use a fault for each`] : []),
+        ...(vpcs.length > 1 ? [`the subnets are in ${vpcs.length} VPCs (${vpcs.join(', ')}), but an ACL belongs to a single VPC; use one fault per VPC`] : []),
         ...(spec.scope === 'zone' ? originals.flatMap((acl) => noRoomForRules(acl, rulesAgainst(denied, acl.rules))) : []),
         ...noRoomFor('our network ACL', undefined, { vpc, subnets, scope: spec.scope }, world.environment.name),
-        ...subnets.filter(({ original }) => original === '').map(({ id }) => `subnet ${id} has no network ACL that EC2 tells of`),
+        ...subnets.filter(({ original }) => original === '').map(({ id }) => `subnet ${id} has no network ACL according to EC2`),
         ...marked,
       ],
     };
@@ -161,7 +161,7 @@ export default defineFault<{ scope: Scope; subnets?: Readonly<Record<string, str
       const acl = now.find(({ associations }) => associations.some(({ subnet }) => subnet === id));
       const association = acl?.associations.find(({ subnet }) => subnet === id);
       if (!association || acl?.id !== original) {
-        throw new Error(`subnet ${id} has another network ACL (${acl?.id ?? 'none'}) than when this was planned (${original})`);
+        throw new Error(`subnet ${id} has a different network ACL (${acl?.id ?? 'none'}) than at planning time (${original})`);
       }
       return { id, association: association.id, rules: scope === 'all' ? [] : rulesAgainst(denied, acl.rules), like: scope === 'all' ? '' : original };
     });
@@ -186,7 +186,7 @@ export default defineFault<{ scope: Scope; subnets?: Readonly<Record<string, str
           try {
             return await ec2.replaceAclAssociation(tie, own.get(like)!, signal);
           } catch (error) {
-            // It was told of from before an earlier run, and each replacement gives it another id.
+            // The id was stale, from before an earlier run: every replacement changes it.
             if (codeOf(error) === 'InvalidAssociationID.NotFound') tie = (await tieOf(ec2, subnets.find((one) => one.id === id)!, signal)) ?? tie;
             throw error;
           }
@@ -196,7 +196,7 @@ export default defineFault<{ scope: Scope; subnets?: Readonly<Record<string, str
     await context.amend({ ...made, ties: tied });
   },
 
-  /** Of a machine that others can still reach, only what runs on it can tell that it was cut off. */
+  /** If a machine is still reachable through another interface, only what runs on it can show that it was cut off. */
   async observe(plan, context) {
     const { elsewhere } = settingsSchema.parse(plan.settings);
     const seen = await seenPartitioned({ ...plan, targets: plan.targets.filter(({ kind }) => kind !== 'pod') }, context);
@@ -205,7 +205,7 @@ export default defineFault<{ scope: Scope; subnets?: Readonly<Record<string, str
     return [...seen, ...pods].map((one: Sighting) => {
       const open = elsewhere[one.id];
       if (open === undefined) return one;
-      // Of somebody who only shares a subnet, that this is cut off is all there is to see.
+      // For a bystander, it is enough to see that its subnet is cut off.
       const took = plan.bystanders?.some(({ id }) => id === one.id) ? one.took || isCutOff : one.took && one.id in (plan.before ?? {});
       return { ...one, took, partly: true, says: `${one.says}; ${open}` };
     });

@@ -8,7 +8,7 @@ import { termination } from './shared/termination.ts';
 /** A zone without power: its machines are gone, and none can be started there. */
 export default defineFault({
   summary: 'terminates instances of a zone and blocks launches there',
-  undoneBy: 'letting their groups launch there again',
+  undoneBy: 'allowing their groups to launch there again',
   triesUndo: true,
   example: { for: '2m', select: { role: 'etcd', zone: 'any' } },
   schema: z.strictObject({}),
@@ -19,10 +19,10 @@ export default defineFault({
     const { inventory, world } = context;
     const select = spec.select ?? {};
     const zone = select.zone;
-    if (typeof zone !== 'string') throw new ExpectedError(`fault ${spec.id}: say which zone loses its power, with select.zone`);
+    if (typeof zone !== 'string') throw new ExpectedError(`fault ${spec.id}: choose the zone that loses power with select.zone`);
     const lost = matchInstances(inventory, select);
     requireInstances(lost, spec, inventory);
-    // Of groups that have no instance just now as well: they must not launch one into the dark.
+    // Include groups that currently have no instance: they must not launch one in the dead zone either.
     const { role, tags } = select;
     const alike = role === undefined && tags === undefined ? [] : matchGroups(inventory.groups, { zone, ...(role === undefined ? {} : { role }), ...(tags === undefined ? {} : { tags }) });
     const names = new Set([...lost.flatMap(({ group }) => group ?? []), ...alike.map((group) => group.name)]);
@@ -31,7 +31,7 @@ export default defineFault({
     return {
       targets: lost.map((instance) => targetOf(instance, inventory)),
       says:
-        `cut the power of ${zone}: kill ${lost.map(({ name }) => shortName(name)).join(', ')} (TerminateInstances without a shutdown of the system, not undone) and suspend ` +
+        `cut the power to ${zone}: kill ${lost.map(({ name }) => shortName(name)).join(', ')} (TerminateInstances without an OS shutdown, not undone) and suspend ` +
         `Launch of ${groups.map(({ name }) => shortName(name)).join(', ') || 'no group'} (undone by ResumeProcesses: then the groups replace them)`,
       undo: planSuspension(groups, ['Launch'], { fault: spec.id, lastsMs: spec.for ?? 0 }),
       objections: [
@@ -44,7 +44,7 @@ export default defineFault({
   },
 
   async inject(plan, context) {
-    // First the launches: a group is quick.
+    // Suspend launches first: a group replaces instances quickly.
     await suspend(suspensionRecord.parse(plan.undo), context);
     await termination.inject(plan, context);
   },

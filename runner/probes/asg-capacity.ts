@@ -8,10 +8,10 @@ import { GroupSizes } from './shared/group-sizes.ts';
 import { eachProspect } from './shared/prospects.ts';
 import { withoutKilled } from './shared/terminated-targets.ts';
 
-/** Does every group have what it should, of instances that are really there? */
+/** Does every group have its desired number of instances, counting only those that really exist? */
 export default defineProbe({
   summary: 'checks that Auto Scaling Groups are at full capacity',
-  description: 'Good while each group has as many healthy, running instances as it wanted before the faults, or as somebody else has made it want since. With `zone`, those in other zones do not count.',
+  description: 'Good while each group has as many healthy, running instances as its desired capacity before the faults, or as someone else has set since. With `zone`, instances in other zones do not count.',
   example: { select: { role: 'etcd' } },
   schema: z.strictObject({}),
   selects: ['role', 'zone', 'notZone', 'tags', 'names'],
@@ -27,14 +27,14 @@ export default defineProbe({
   async open(spec, context) {
     const { name, platform, hit, world } = context;
     const select: Select = spec.select ?? {};
-    if (!platform) throw new ExpectedError(`probe ${name}: environment ${world.environment.name} has no aws part, and this needs AWS`);
+    if (!platform) throw new ExpectedError(`probe ${name}: environment ${world.environment.name} has no aws section, which this probe needs`);
     const first = platform.latest();
     if (first) requireGroups(first.groups, select, name);
     const sizes = new GroupSizes(context);
     if (first) sizes.saw(first.groups, []);
     const inZone = ({ zone }: GroupMember): boolean => select.zone === undefined || zone === select.zone;
     const unitsIn = (group: Group, view: PlatformView, gone?: ReadonlySet<string>): number => unitsOf(membersThere(group, view, gone).filter(inZone));
-    /** Of groups that are in other zones as well: what they had in the one that is meant. */
+    /** For groups that span several zones: their initial capacity in the selected one. */
     const before = new Map(first && select.zone !== undefined ? first.groups.flatMap((group) => (group.zones.length > 1 ? [[group.name, unitsIn(group, first)]] : [])) : []);
     const wantedOf = (group: Group): number => {
       const there = before.get(group.name);
@@ -63,9 +63,9 @@ export default defineProbe({
   },
 });
 
-/** @throws ExpectedError when the selection means none */
+/** @throws ExpectedError when the selection matches no group */
 function requireGroups(groups: readonly Group[], select: Select, probe: string): void {
   if (matchGroups(groups, select).length > 0) return;
   const all = groups.map((group) => shortName(group.name));
-  throw new ExpectedError(`probe ${probe}: select ${describeSelect(select)} matches none of the Auto Scaling Groups there are: ${namesOf(all) || '(none)'}`);
+  throw new ExpectedError(`probe ${probe}: select ${describeSelect(select)} matches none of the existing Auto Scaling Groups: ${namesOf(all) || '(none)'}`);
 }

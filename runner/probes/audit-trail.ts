@@ -12,16 +12,16 @@ const usualPatienceMs = { cloudtrail: 15 * 60_000, kubernetes: 30_000 } as const
 /** How far AWS's clock may be from ours. */
 const clockToleranceMs = 5 * 60_000;
 
-/** A call that an audit log has to know. */
+/** A call that must appear in an audit log. */
 type Audited = Change & { readonly requestId: string };
 
-/** Does the platform's own audit log know of all that was done? */
+/** Does the platform's audit log record everything that the run did? */
 export default defineProbe<{ patience?: number }>({
-  summary: 'checks that audit logs have every change the run made',
+  summary: 'checks that audit logs record every change the run made',
   description: 'Reads CloudTrail and the Kubernetes audit log.',
   example: { patience: '20m' },
   schema: z.strictObject({
-    patience: duration.optional().describe('How long a change may be missing; by default 15m for CloudTrail and 30s for the Kubernetes audit log'),
+    patience: duration.optional().describe('How long a change may take to appear; defaults to 15m for CloudTrail and 30s for the Kubernetes audit log'),
   }),
   selects: [],
   permissions: { iam: ['cloudtrail:LookupEvents'], either: true },
@@ -42,10 +42,10 @@ export default defineProbe<{ patience?: number }>({
   },
 });
 
-/** @throws ExpectedError when the environment names nothing that has one */
+/** @throws ExpectedError when the environment has nothing with an audit log */
 function requireLogs(environment: Environment, probe: string): Pick<Environment, 'aws' | 'kubernetes'> {
   if (environment.aws || environment.kubernetes) return environment;
-  throw new ExpectedError(`probe ${probe}: environment ${environment.name} has no aws part and no kubernetes part, and so no audit log`);
+  throw new ExpectedError(`probe ${probe}: environment ${environment.name} has no aws section and no kubernetes section, so there is no audit log`);
 }
 
 async function cloudTrailStream({ world, clock, name, changes }: ProbeContext, patienceMs: number, closing: AbortSignal): Promise<ProbeStream> {
@@ -53,7 +53,7 @@ async function cloudTrailStream({ world, clock, name, changes }: ProbeContext, p
   const found = new Set<string>();
   const utc = (clockMs: number): number => clock.wall() - clock.now() + clockMs;
   const missing = (): Audited[] => audited(changes(), (service) => service !== 'kubernetes').filter(({ requestId }) => !found.has(requestId));
-  /** Look-ups are few: whoever asks while some are under way waits for those. */
+  /** Lookups are rate-limited, so concurrent checks share the one in progress. */
   let lookingUp: Promise<void> | undefined;
   const lookUp = async (): Promise<void> => {
     for (const [action, calls] of Map.groupBy(missing(), (call) => call.action)) {
@@ -102,7 +102,7 @@ async function opened(path: string, mark: string, name: string): Promise<Awaited
   }
 }
 
-/** What faults did and undid. Calls that were refused, or never answered, may be in no log, and are left out. */
+/** The calls that injected or undid faults. Refused or unanswered calls may not be logged, so they are left out. */
 function audited(changes: readonly Change[], isOfThisLog: (service: Change['service']) => boolean): Audited[] {
   return changes.filter((change): change is Audited =>
     isOfThisLog(change.service) && change.outcome === done && change.requestId !== null && (change.act?.during === 'inject' || change.act?.during === 'undo'),

@@ -21,12 +21,12 @@ const schema = z.strictObject({
       period: positiveDuration
         .refine((ms) => ms % minuteMs === 0 || highResolutionMs.includes(ms), { error: 'give whole minutes, or 1s, 5s, 10s, 20s or 30s for a high-resolution metric' })
         .default(minuteMs)
-        .describe('The time that one value covers'),
+        .describe('The period that each value covers'),
     })
     .optional()
     .describe('A metric to compare with `is`, instead of an alarm'),
   is: comparisonSchema.optional(),
-  delay: duration.optional().describe('How long data takes to reach CloudWatch; by default 2m, and 10m for periods of 5m or more'),
+  delay: duration.optional().describe('How long data takes to reach CloudWatch; defaults to 2m, and 10m for periods of 5m or more'),
 });
 type Spec = z.output<typeof schema>;
 
@@ -56,7 +56,7 @@ function arrivalMs(periodMs: number): number {
 async function watchAlarm(cloudWatch: CloudWatchClient, name: string, delay: number | undefined, signal: AbortSignal): Promise<Question> {
   const family = await cloudWatch.alarms([name], signal);
   if (family.length === 0) throw new QueryRefused(`CloudWatch has no metric alarm or composite alarm named ${name} in this account and region`);
-  // The loop also visits what it appends. Rules may refer to each other in a circle.
+  // The loop also visits what it appends. Rules may refer to each other in a cycle.
   for (const one of family) {
     if (!one.isComposite) continue;
     const children = (await cloudWatch.childrenOf(one.name, signal)).filter((child) => !family.some((known) => known.name === child));
@@ -70,10 +70,10 @@ async function watchAlarm(cloudWatch: CloudWatchClient, name: string, delay: num
   };
 }
 
-/** Until its data has arrived, has filled the whole window, and has been evaluated. */
+/** The time for its data to arrive, fill the whole window and be evaluated. */
 function delayOf({ name, window }: Alarm, delay: number | undefined): number {
   if (!window) {
-    if (delay === undefined) throw new QueryRefused(`alarm ${name} has no periods that tell how far behind it is; give delay, the longest that it takes to change state`);
+    if (delay === undefined) throw new QueryRefused(`alarm ${name} has no periods from which to work out its lag; set delay to the longest time it takes to change state`);
     return delay;
   }
   const { periodMs, periods, slides } = window;
@@ -82,14 +82,14 @@ function delayOf({ name, window }: Alarm, delay: number | undefined): number {
   return (delay ?? arrivalMs(periodMs)) + windowMs + (slides ? 0 : periodMs) + evaluatedEveryMs;
 }
 
-/** @param names the alarm itself, then those that it is made of: a composite alarm is `OK` even while they have no data */
+/** @param names the alarm itself, then its children: a composite alarm is `OK` even while they have no data */
 function answerOf(names: readonly string[], alarms: readonly Alarm[]): Answer {
   const byName = new Map(alarms.map((one) => [one.name, one]));
   if (byName.get(names[0]!)?.state === 'ALARM') return { value: 'bad', why: `alarm ${names[0]} is firing` };
   for (const name of names) {
     const one = byName.get(name);
     if (!one) return { value: 'unknown', why: `alarm ${name} no longer exists` };
-    if (one.trouble !== undefined) return { value: 'unknown', why: `alarm ${name} is not evaluated in full (${one.trouble})` };
+    if (one.trouble !== undefined) return { value: 'unknown', why: `alarm ${name} is only partly evaluated (${one.trouble})` };
     if (one.state !== 'OK' && one.state !== 'ALARM') return { value: 'unknown', why: `alarm ${name} has no data` };
   }
   return { value: 'good' };

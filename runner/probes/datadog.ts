@@ -12,14 +12,14 @@ const defaults = { everyMs: 10_000, timeoutMs: 10_000 };
 
 const schema = z.strictObject({
   monitor: z.int().min(1).optional().describe('The ID of a monitor'),
-  warn: z.enum(['good', 'bad']).default('good').describe('What a monitor in the state `Warn` counts as'),
+  warn: z.enum(['good', 'bad']).default('good').describe('How a monitor in the `Warn` state counts'),
   query: z.string().min(1).optional().describe('A metrics query to compare with `is`, instead of a monitor'),
   is: comparisonSchema.optional(),
   period: positiveDuration
     .refine((ms) => ms % 1_000 === 0, { error: 'give whole seconds' })
     .optional()
-    .describe("The time in which the query has at least one point; by default 1m, or the query's `rollup` if that is longer"),
-  delay: duration.optional().describe("How long data takes to reach Datadog; by default 1m, and 20m for metrics that it fetches from a cloud provider"),
+    .describe("A period in which the query has at least one point; defaults to 1m, or the query's `rollup` if that is longer"),
+  delay: duration.optional().describe("How long data takes to reach Datadog; defaults to 1m, and 20m for metrics that it fetches from a cloud provider"),
 });
 type Spec = z.output<typeof schema>;
 
@@ -50,15 +50,15 @@ function arrivalMs(query: string): number {
   return (/(?<![\w.])(aws|azure|gcp|alibabacloud|cloudflare)\.[\w.]+\s*\{/.test(query) ? 20 : 1) * minuteMs;
 }
 
-/** Until its data has arrived, has filled the whole window, and has been evaluated. */
+/** The time for its data to arrive, fill the whole window and be evaluated. */
 async function delayOf(datadog: DatadogClient, id: number, delay: number | undefined, signal: AbortSignal): Promise<number> {
   const { type, query, evaluationDelayMs, isScheduled } = await datadog.monitor(id, signal);
-  // Its query is made of the IDs of others, none of which may be a composite.
+  // Its query consists of the IDs of other monitors, none of which can be a composite.
   if (type === 'composite') return Math.max(...(await Promise.all((query.match(/\d+/g) ?? []).map((part) => delayOf(datadog, Number(part), delay, signal)))));
   const [, ofMetric, ofEvents] = /\blast_(\w+)|\.last\(["'](\w+)["']\)/.exec(query) ?? [];
   const windowMs = parseDuration(ofMetric ?? ofEvents ?? '');
   if (windowMs === undefined || isScheduled) {
-    if (delay === undefined) throw new QueryRefused(`monitor ${id} has no rolling window that tells how far behind it is; give delay, the longest that it takes to change state`);
+    if (delay === undefined) throw new QueryRefused(`monitor ${id} has no rolling window from which to work out its lag; set delay to the longest time it takes to change state`);
     return delay;
   }
   const evaluatedEveryMs = (windowMs < dayMs ? 1 : windowMs < 2 * dayMs ? 10 : 30) * minuteMs;

@@ -12,7 +12,7 @@ import { watchedStream } from './shared/watched-stream.ts';
 /** Where would a Service send its requests? */
 export default defineProbe<{ atLeast: number }>({
   summary: 'checks that Services have enough ready addresses',
-  description: 'Addresses of killed pods never count. One that gets requests and does not answer them is bad, however many others there are.',
+  description: 'Addresses of killed pods never count. An address that gets requests but does not answer is bad, however many others there are.',
   example: { atLeast: 2, select: { namespace: 'shop', names: ['web'] } },
   schema: z.strictObject({
     atLeast: z.int().min(1).default(1).describe('How many ready addresses each Service must have'),
@@ -49,7 +49,7 @@ export default defineProbe<{ atLeast: number }>({
     const there = answers && (await podsIfAllowed(context, select.namespace));
     if (there) {
       const uids = new Set(endpoints().map(({ podUid }) => podUid));
-      // What replaces one of them is behind the Service, too.
+      // Their replacements are behind the Service too.
       const workloads = new Set([...there.pods.items.values()].flatMap(({ uid, workload }) => (workload !== undefined && uids.has(uid) ? [workload] : [])));
       answers.ask(name, there.pods, ({ uid, workload = '' }) => uids.has(uid) || workloads.has(workload));
     }
@@ -69,7 +69,7 @@ export default defineProbe<{ atLeast: number }>({
 /** @throws ExpectedError when none is named */
 function servicesOf(select: Select | undefined, probe: string): string[] {
   const services = [...new Set(select?.names)];
-  if (services.length === 0) throw new ExpectedError(`probe ${probe}: select.names must name the Service or Services that it is to watch`);
+  if (services.length === 0) throw new ExpectedError(`probe ${probe}: select.names must list the Services to watch`);
   return services;
 }
 
@@ -82,10 +82,10 @@ function requireSlices(slices: readonly WatchedSlice[], services: readonly strin
   const missing = services.filter((service) => !slices.some((slice) => slice.service === service));
   if (missing.length === 0) return;
   const expose = `kubectl expose deployment ${quoted(missing[0]!)}${typeof select.namespace === 'string' ? ` --namespace ${quoted(select.namespace)}` : ''} --port <port>`;
-  throw new ExpectedError(`probe ${probe}: select ${describeSelect(select)}: there is no EndpointSlice of ${namesOf(missing)}: make a Service with a selector, for a Deployment by ${expose}`);
+  throw new ExpectedError(`probe ${probe}: select ${describeSelect(select)}: there is no EndpointSlice for ${namesOf(missing)}: create a Service with a selector; for a Deployment, run ${expose}`);
 }
 
-/** How those stand that the Service sends requests to, each once: with two families of addresses a pod is in two slices. */
+/** The standing of each endpoint that gets requests. Deduplicated, since a dual-stack pod is in two slices. */
 function readyOf(service: string, slices: Iterable<WatchedSlice>, standings: Standings): Standing[] {
   const ready = new Map<string, Standing>();
   for (const slice of slices) {
@@ -99,6 +99,6 @@ function readyOf(service: string, slices: Iterable<WatchedSlice>, standings: Sta
 
 function judged(all: readonly Standing[], atLeast: number, whyUnknown: string): Answer {
   const lost = all.filter((one) => one === 'silent' || one === 'away').length;
-  if (lost > 0) return { value: 'bad', why: `${lost} of ${all.length} that get requests do not answer` };
+  if (lost > 0) return { value: 'bad', why: `${lost} of ${all.length} ready endpoints do not answer` };
   return answerOf(countOf(all), atLeast, 'ready', whyUnknown);
 }

@@ -7,15 +7,15 @@ import { HistoryWriter } from './consistency-workload/history-writer.ts';
 import { Workload } from './consistency-workload/workload.ts';
 import { dialTimeoutMs, folderUndo, ownFolder } from './shared/etcd-keys.ts';
 
-/** Does etcd ever lie? What it records is judged when the run is over. */
+/** Is etcd consistent? The recorded history is judged after the run. */
 export default defineProbe<{ clients: number; keys: number; rate: number }>({
   summary: 'records what etcd answers, to check its consistency',
   description: 'Good while operations are answered. The SLO `consistent: true` judges what was recorded.',
   example: { rate: '20/s' },
   schema: z.strictObject({
     clients: z.int().min(1).max(64).default(8).describe('How many clients use etcd at the same time, each through one member'),
-    keys: z.int().min(1).max(64).default(5).describe('How many keys the clients share; with fewer keys they conflict more often'),
-    rate: rate.default(50).describe('How many operations all clients do together, up to the `etcd.maxRate` of the environment'),
+    keys: z.int().min(1).max(64).default(5).describe('How many keys the clients share; fewer keys mean more conflicts'),
+    rate: rate.default(50).describe('The total rate of operations of all clients, up to the `etcd.maxRate` of the environment'),
   }),
   selects: [],
   permissions: { iam: [] },
@@ -34,7 +34,7 @@ export default defineProbe<{ clients: number; keys: number; rate: number }>({
     const closeFile = async (): Promise<void> => {
       const written = await writer?.close();
       if (written) context.recorded(historyFileName, written);
-      else if (writer) note(`${historyFileName} is incomplete, and will not be judged: ${writer.failure}`);
+      else if (writer) note(`${historyFileName} is incomplete and will not be judged: ${writer.failure}`);
     };
     let workload: Workload;
     try {
@@ -65,7 +65,7 @@ export default defineProbe<{ clients: number; keys: number; rate: number }>({
   ...folderUndo,
 });
 
-/** What the operations since the last question came to. Whether the answers are right is told at the end of the run. */
+/** The outcomes of the operations since the last check. Whether the responses were correct is judged after the run. */
 function tally(): { count(record: OperationRecord): void; answer(): Answer } {
   let counts = { ok: 0, failed: 0, ambiguous: 0 };
   let why: string | undefined;
@@ -76,7 +76,7 @@ function tally(): { count(record: OperationRecord): void; answer(): Answer } {
     },
     answer() {
       const { ok, failed, ambiguous } = counts;
-      const reason = why ?? 'no operation has ended';
+      const reason = why ?? 'no operation has completed';
       counts = { ok: 0, failed: 0, ambiguous: 0 };
       why = undefined;
       if (ok === 0) return { value: 'bad', why: reason };

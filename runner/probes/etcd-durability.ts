@@ -5,7 +5,7 @@ import type { EtcdMemberClient } from '../platform/index.ts';
 import { askAny, dialTimeoutMs, folderUndo, ownKeys } from './shared/etcd-keys.ts';
 
 const hedgeMs = 200;
-/** The ledger is read whole at each question: beyond this many entries it grows no more, and is still checked. */
+/** The whole ledger is read on every check. It stops growing at this size, but is still checked. */
 const mostEntries = 5000;
 const digits = 8;
 
@@ -28,11 +28,11 @@ export default defineProbe({
     const own = await ownKeys(fleet, context);
     const keyOf = (entry: number): string => String(entry).padStart(digits, '0');
     const acknowledged = new Set<number>();
-    /** By entry: how many times in a row it was missing. One member may answer from the past; when all did in turn, it is lost. */
+    /** By entry: how many times in a row it was missing. One member may return stale data; once all have missed it, it is lost. */
     const missed = new Map<number, number>();
     let asked = 0;
 
-    // Those that let a question go by are asked last: three in a row would use up the time.
+    // Members that didn't answer are asked last: three timeouts in a row would use up the time.
     const silent = new Set<string>();
     const inTurn = (first: number): EtcdMemberClient[] => {
       const turned = members.map((_, index) => members[(first + index) % members.length]!);
@@ -45,7 +45,7 @@ export default defineProbe({
       return value;
     };
 
-    /** Less than half of the question's time: the rest is for reading. */
+    /** Takes less than half of the timeout, leaving the rest for the read. */
     const append = async (entry: number): Promise<string> => {
       if (entry > mostEntries) return '';
       try {
@@ -63,7 +63,7 @@ export default defineProbe({
       const first = asked;
       const startMs = clock.now();
       const notWritten = await append(asked);
-      // Only what was acknowledged before the ledger is read has to be in it.
+      // Only entries that were acknowledged before the read must be in it.
       const expected = [...acknowledged];
       const leftMs = timeoutMs - (clock.now() - startMs);
       let found: Set<string>;
@@ -81,9 +81,9 @@ export default defineProbe({
       const isLost = [...missed.values()].some((times) => times > members.length);
       if (missing.length > 0) {
         const more = missing.length > 1 ? ' and later ones' : '';
-        return { value: 'bad', why: `entry ${missing[0]}${more} acknowledged and missing`, detail: { missing: missing.length, entries: expected.length }, ...(isLost ? { forGood: true } : {}) };
+        return { value: 'bad', why: `entry ${missing[0]}${more} acknowledged but missing`, detail: { missing: missing.length, entries: expected.length }, ...(isLost ? { forGood: true } : {}) };
       }
-      // Its own writes failing is for a probe of writes to judge: nothing acknowledged is lost.
+      // Failed writes are for a write probe to judge: nothing that was acknowledged is lost.
       return notWritten === '' ? { value: 'good' } : { value: 'good', detail: { write: notWritten } };
     };
     return { streams: [{ name, indirect: true, ask }], close: () => own.close() };

@@ -8,7 +8,7 @@ import { namesOf } from './shared/few-names.ts';
 /** Do all members hold the same data? */
 export default defineProbe({
   summary: 'checks that all etcd voters have the same data',
-  description: 'Compares their hashes at one revision. Unknown while one is missing.',
+  description: 'Compares their hashes at the same revision. Unknown while a voter is down.',
   example: { every: '2s' },
   schema: z.strictObject({}),
   selects: [],
@@ -19,14 +19,14 @@ export default defineProbe({
   async open(_spec, context) {
     const { timeoutMs, name } = context;
     const voters = await EtcdVoters.open(context);
-    // Two rounds of questions in one: each gets a little less than half.
+    // Two rounds of requests per check: each gets a little less than half the timeout.
     const roundMs = timeoutMs * 0.45;
 
     const ask = async (): Promise<Answer> => {
       const answers = await Promise.all(voters.now().map((voter) => voters.ask(voter, roundMs)));
       const silent = answers.filter(({ status }) => !status).map(({ voter }) => voter.name);
-      if (silent.length > 0) return { value: 'unknown', why: `can't be told without ${namesOf(silent)}` };
-      // All have come as far as the one that is furthest behind.
+      if (silent.length > 0) return { value: 'unknown', why: `can't compare without ${namesOf(silent)}` };
+      // Every member has reached the lowest revision.
       const revision = Math.min(...answers.map(({ status }) => status!.revision));
       const hashes = await Promise.all(
         answers.map(async ({ voter }) => {
@@ -38,7 +38,7 @@ export default defineProbe({
         }),
       );
       const failed = hashes.find(({ hash }) => !hash);
-      if (failed) return { value: 'unknown', why: `${failed.name} gave no hash: ${failed.why}` };
+      if (failed) return { value: 'unknown', why: `${failed.name} returned no hash: ${failed.why}` };
       return compare(hashes.map(({ name: member, hash }) => ({ member, ...hash! })), revision);
     };
     return { streams: [{ name, indirect: true, ask }], close: async () => {} };
@@ -47,11 +47,11 @@ export default defineProbe({
 
 function compare(hashes: readonly (EtcdHash & { member: string })[], revision: number): Answer {
   if (new Set(hashes.map(({ compactRevision }) => compactRevision)).size > 1) {
-    return { value: 'unknown', why: 'a compaction is under way: hashes are not comparable' };
+    return { value: 'unknown', why: 'a compaction is in progress: hashes are not comparable' };
   }
   const members = new Map<string, string[]>();
   for (const { member, hash } of hashes) members.set(hash, [...(members.get(hash) ?? []), member]);
   if (members.size <= 1) return { value: 'good' };
   const few = [...members.values()].sort((a, b) => b.length - a.length).slice(1).flat();
-  return { value: 'bad', why: `other data than most: ${namesOf(few)}`, detail: { revision } };
+  return { value: 'bad', why: `data differs from the majority: ${namesOf(few)}`, detail: { revision } };
 }

@@ -7,17 +7,17 @@ import { agreedOn } from './shared/leadership.ts';
 import { MemberHistory } from './shared/member-history.ts';
 import { eachProspect } from './shared/prospects.ts';
 
-/** Is every member there, following the same leader, and caught up? */
+/** Is every member up, following the same leader and caught up? */
 export default defineProbe<{ behind: number }>({
   summary: 'checks that every etcd voter answers and has caught up',
-  description: 'All of them must follow one leader.',
+  description: 'All of them must follow the same leader.',
   example: { behind: 100 },
   schema: z.strictObject({
     behind: z
       .int()
       .min(0)
       .default(50)
-      .describe('How many log entries a member may lack and still count as caught up'),
+      .describe('How many log entries a member may be behind and still count as caught up'),
   }),
   selects: [],
   permissions: { iam: [] },
@@ -29,7 +29,7 @@ export default defineProbe<{ behind: number }>({
   async open(spec, context) {
     const { clock, timeoutMs } = context;
     const voters = await EtcdVoters.open(context);
-    // A little sooner than the question itself ends, so that the reason can say who was silent.
+    // Slightly shorter than the check's own timeout, so that the reason can name who didn't answer.
     const memberTimeoutMs = timeoutMs * 0.9;
     const history = new MemberHistory(context, spec.behind);
 
@@ -52,7 +52,7 @@ export default defineProbe<{ behind: number }>({
       if (down.length > 0) return { value: 'bad', why: `down: ${namesOf(down)}` };
       const behind = named('behind');
       if (behind.length > 0) return { value: 'bad', why: `behind: ${namesOf(behind)}` };
-      if (!followOne(answers)) return { value: 'bad', why: 'not all follow the same leader' };
+      if (!followOne(answers)) return { value: 'bad', why: 'members disagree about the leader' };
       return { value: 'good' };
     };
     return { streams: [{ name: context.name, ask }], close: async () => {} };

@@ -8,12 +8,12 @@ import { agreedOn, LeaderHistory, mostVotes, type Vote } from './shared/leadersh
 import { majorityProspect } from './shared/prospects.ts';
 
 /**
- * Members that have let a whole question go by are waited for this long once all others have answered, in milliseconds:
- * one that has just come back must be heard, and a lost majority must not be long in the telling.
+ * How long to wait, once all others have answered, for members that missed the previous check. One that has just come back must be heard, but
+ * a lost majority must be reported quickly.
  */
 const patienceMs = 250;
 
-/** Is there a majority of voters that agree on a leader and a term? */
+/** Does a majority of voters agree on a leader and a term? */
 export default defineProbe<{ election: number }>({
   summary: 'checks that a majority of etcd agrees on leader and term',
   description: 'The leader must be part of that majority.',
@@ -59,7 +59,7 @@ export default defineProbe<{ election: number }>({
           return;
         }
         if (votes.length >= majority && startMs - leaders.agreedMs < election) resolve({ value: 'good', why: 'election' });
-        else if (votes.length >= majority) resolve({ value: 'bad', why: 'a majority answers, without a common leader' });
+        else if (votes.length >= majority) resolve({ value: 'bad', why: 'a majority answers, but has no common leader' });
         else if (votes.length === 0 && whys.every(isCutOff)) resolve({ value: 'unknown', why: 'this machine has no network' });
         else resolve({ value: 'bad', why: `fewer than ${majority} of ${asked.length} voters answer` });
       };
@@ -69,7 +69,7 @@ export default defineProbe<{ election: number }>({
         const canAgree = mostVotes(votes) + pending.size >= majority;
         const canAnswer = votes.length + pending.size >= majority;
         if (!canAnswer || (!canAgree && votes.length >= majority)) return conclude();
-        // What is left may never come. Not to know is as bad as a no, and it must not take longer than it has to.
+        // The remaining answers may never come. Not knowing is as bad as a no, so don't wait longer than necessary.
         const onlySilent = [...pending].every(({ id }) => silent.has(id));
         if (onlySilent || votes.length >= majority) {
           takeBack?.();
@@ -97,7 +97,7 @@ export default defineProbe<{ election: number }>({
   },
 });
 
-/** When nobody could be asked because of the machine that asks, nothing is known of etcd. */
+/** If firedrill's own machine is offline, nothing is known about etcd. */
 function isCutOff(why: string): boolean {
   return why === noRoute;
 }

@@ -4,7 +4,7 @@ import { defineProbe } from '../kinds/index.ts';
 import type { EtcdMemberClient } from '../platform/index.ts';
 import { namesOf } from './shared/few-names.ts';
 
-/** Does every member take new connections? Those that are open may outlive what shuts new ones out. */
+/** Does every member accept new connections? Open ones may survive whatever blocks new ones. */
 export default defineProbe({
   summary: 'checks that every etcd endpoint accepts connections',
   description: 'Opens a new TCP connection to each.',
@@ -16,18 +16,18 @@ export default defineProbe({
   defaults: { everyMs: 500, timeoutMs: 1000 },
 
   async open(_spec, { world, clock, name, timeoutMs, milestone }) {
-    if (!world.environment.etcd) throw new ExpectedError(`probe ${name}: environment ${world.environment.name} has no etcd part`);
+    if (!world.environment.etcd) throw new ExpectedError(`probe ${name}: environment ${world.environment.name} has no etcd section`);
     const { members } = await world.etcd();
-    // A little sooner than the question itself ends, so that the reason can say who was silent. Without an address nobody gets in either.
+    // Slightly shorter than the check's own timeout, so that the reason can name who didn't answer. No address counts as closed.
     const isOpen = (member: EtcdMemberClient): Promise<boolean> => member.takesConnections(timeoutMs * 0.9).catch(() => false);
-    /** What each door was, and when the question was asked that showed it so last. */
+    /** The last state of each port, and when the check that saw it started. */
     const known = new Map<string, { state: 'open' | 'closed'; askedMs: number }>();
     const knockAt = async (member: EtcdMemberClient): Promise<boolean> => {
       const askedMs = clock.now();
       const taken = await isOpen(member);
       const state = taken ? 'open' : 'closed';
       const before = known.get(member.name);
-      // Questions may overlap: one that was asked sooner tells nothing new.
+      // Checks may overlap: an older one adds nothing.
       if (before && askedMs < before.askedMs) return taken;
       if (before?.state !== state) milestone({ facet: 'door', subject: member.name, state, notYet: before?.askedMs ?? null, seen: clock.now(), source: 'tcp' });
       known.set(member.name, { state, askedMs });
@@ -36,7 +36,7 @@ export default defineProbe({
     const ask = async (): Promise<Answer> => {
       const open = await Promise.all(members.map(knockAt));
       const closed = members.filter((_, index) => !open[index]).map((member) => member.name);
-      return closed.length === 0 ? { value: 'good' } : { value: 'bad', why: `no new connection to ${namesOf(closed)}` };
+      return closed.length === 0 ? { value: 'good' } : { value: 'bad', why: `cannot connect to ${namesOf(closed)}` };
     };
     return { streams: [{ name, ask }], close: async () => {} };
   },

@@ -15,8 +15,8 @@ export default defineProbe<{ hedge?: number | undefined; via: 'any' | 'each' }>(
     via: z
       .enum(['any', 'each'])
       .default('any')
-      .describe('`any` writes like a client that fails over, starting with another member each time; `each` writes through every member, as one stream each'),
-    hedge: duration.optional().describe('How long a member may be silent before the next one is asked too, with `via: any`; by default until it is later than usual, and then all are asked'),
+      .describe('`any` writes like a client that fails over, starting with a different member each time; `each` writes through every member, with one stream per member'),
+    hedge: duration.optional().describe('With `via: any`: how long to wait for a member before also trying the next. By default, all are tried as soon as an answer takes longer than usual'),
   }),
   selects: [],
   permissions: { iam: [] },

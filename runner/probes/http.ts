@@ -10,7 +10,7 @@ import { requireRequests } from './traffic/requests-in-window.ts';
 
 const schema = z.strictObject({
   ...requestShape,
-  rate: rate.prefault('10/s').describe('How many requests are sent, such as `50/s` or `30/m`; at least one in each `every`'),
+  rate: rate.prefault('10/s').describe('The request rate, such as `50/s` or `30/m`; at least one request per `every`'),
   badAbove: percentage.prefault('0%').describe('The share of failed requests above which a window is bad'),
   via: z.enum(['direct', 'node-local']).default('direct').describe('`node-local` sends through the proxy on each selected node, as a service there would. If a node is lost, another one takes over its requests'),
   proxyPort: z.int().min(1).max(65_535).default(4140).describe('The port of the proxies, with `via: node-local`'),
@@ -23,7 +23,7 @@ const defaults = { everyMs: 100, timeoutMs: 1000 };
 /** Do requests succeed, and how fast? */
 export default defineProbe<Spec>({
   summary: 'sends HTTP requests at a constant rate',
-  description: 'Each window of the length `every` is one answer: bad if more than `badAbove` of its requests failed.',
+  description: 'Each window of length `every` gives one answer: bad if more than `badAbove` of its requests failed.',
   example: { url: 'http://shop.example.com/health', rate: '50/s' },
   schema,
   selects: ['names', 'labels', 'zone', 'notZone'],
@@ -52,9 +52,9 @@ export default defineProbe<Spec>({
 });
 
 /**
- * The requests in a second of each of so many nodes.
+ * The request rate per node.
  *
- * @throws ExpectedError when some windows would be without a request
+ * @throws ExpectedError when some windows would have no request
  */
 function share({ rate: all, every: everyMs = defaults.everyMs }: Spec & { every?: number | undefined }, nodes: number, name: string): number {
   const perSecond = all / nodes;
@@ -64,7 +64,7 @@ function share({ rate: all, every: everyMs = defaults.everyMs }: Spec & { every?
 
 function check({ url, via, proxy, select }: Spec & { select?: object | undefined }, name: string): void {
   const proxied = via === 'node-local' || proxy !== undefined;
-  if (proxied && !goesThroughProxy(url)) throw new ExpectedError(`probe ${name}: ${notThroughProxy}; ask for http, or leave via and proxy out`);
-  if (via === 'node-local' && proxy !== undefined) throw new ExpectedError(`probe ${name}: via node-local is the proxy of a node; leave proxy out`);
-  if (via !== 'node-local' && select !== undefined) throw new ExpectedError(`probe ${name}: select means the nodes of via: node-local; add that, or leave select out`);
+  if (proxied && !goesThroughProxy(url)) throw new ExpectedError(`probe ${name}: ${notThroughProxy}; use http, or remove via and proxy`);
+  if (via === 'node-local' && proxy !== undefined) throw new ExpectedError(`probe ${name}: via: node-local already uses each node's proxy; remove proxy`);
+  if (via !== 'node-local' && select !== undefined) throw new ExpectedError(`probe ${name}: select only chooses the nodes for via: node-local; add that, or remove select`);
 }

@@ -1,2 +1,2 @@
-/** The probes, a file each: its name is the kind. `shared/` has what several of them need. */
+/** One file per probe, named after its kind. `shared/` holds code that several of them use. */
 export { labelSelectorOf } from './shared/watched-select.ts';

@@ -7,10 +7,10 @@ import { GroupSizes } from './shared/group-sizes.ts';
 import { eachProspect } from './shared/prospects.ts';
 import { withoutKilled } from './shared/terminated-targets.ts';
 
-/** Does every machine that ran when the run began still run, or another one in its place? */
+/** Is every machine that was running at the start still running, or replaced? */
 export default defineProbe({
-  summary: 'checks that as many EC2 instances run as at the start',
-  description: 'Replacements of the same group or name count; with `zone`, only those in the same zone.',
+  summary: 'checks that as many EC2 instances are up as at the start',
+  description: 'Replacements with the same group or name count; with `zone`, only those in the same zone.',
   example: { select: { role: 'etcd' } },
   schema: z.strictObject({}),
   selects: ['role', 'zone', 'notZone', 'tags', 'names'],
@@ -26,7 +26,7 @@ export default defineProbe({
   async open(spec, context) {
     const { name, platform, hit, world } = context;
     const select = spec.select ?? {};
-    if (!platform) throw new ExpectedError(`probe ${name}: environment ${world.environment.name} has no aws part, and this needs AWS`);
+    if (!platform) throw new ExpectedError(`probe ${name}: environment ${world.environment.name} has no aws section, which this probe needs`);
     const first = platform.latest() ?? { instances: [], groups: [] };
     const inPlace = ({ zone }: Instance): boolean => (select.zone === undefined || zone === select.zone) && (select.notZone === undefined || zone !== select.notZone);
     const before = first.instances.filter((instance) => ['pending', 'running'].includes(instance.state) && inPlace(instance));
@@ -58,10 +58,10 @@ export default defineProbe({
 const nothing = { groups: [], volumes: [], etcd: undefined };
 
 /**
- * Those of the selected machines that don't run any more, and that no new machine stands in for: one of the same group or, as groups may be
- * replaced as well, of the same name.
+ * The selected machines that are no longer running and have no replacement: a new machine of the same group or, since groups may be replaced
+ * too, of the same name.
  *
- * @param fewer how many a group can do without, as somebody has made it smaller
+ * @param fewer by how many instances someone has scaled a group down
  */
 function notReplaced(before: readonly Instance[], running: readonly Instance[], { selected, fewer }: { readonly selected: ReadonlySet<string>; fewer(group: string): number }): Instance[] {
   const [there, known] = [running, before].map((some) => new Set(some.map(({ id }) => id))) as [Set<string>, Set<string>];
@@ -70,7 +70,7 @@ function notReplaced(before: readonly Instance[], running: readonly Instance[], 
     const index = fresh.findIndex(isIt);
     return index >= 0 && fresh.splice(index, 1).length > 0;
   };
-  // Of machines that are alike, the others are replaced first: nobody can tell whose replacement one is.
+  // Replacements can't be attributed among identical machines, so the unselected ones get theirs first.
   const gone = before.filter(({ id }) => !there.has(id)).sort((a, b) => Number(selected.has(a.id)) - Number(selected.has(b.id)));
   const left = gone
     .filter(({ group }) => group === undefined || !take((one) => one.group === group))

@@ -9,19 +9,19 @@ import { requireKubernetes, requireNamespace } from './shared/watched-select.ts'
 const openDeadlineMs = 10_000;
 const cleanDeadlineMs = 5_000;
 
-/** Does the API answer, through to its storage? */
+/** Does the API answer, all the way through to its storage? */
 export default defineProbe<{ namespace?: string }>({
   summary: 'checks that the Kubernetes API answers reads and writes',
-  description: 'Reads and writes a Lease of its own, as two streams: `<name>/read` and `<name>/write`.',
+  description: 'Reads and writes its own Lease, as two streams: `<name>/read` and `<name>/write`.',
   example: { every: '250ms' },
   schema: z.strictObject({
-    namespace: z.string().min(1).optional().describe('Where its Lease is; by default the first namespace that the environment allows, or else `default`'),
+    namespace: z.string().min(1).optional().describe('The namespace of its Lease; defaults to the first one that the environment allows, or else `default`'),
   }),
   selects: [],
   permissions: {
     iam: [],
     rbac: [inOwnNamespace('coordination.k8s.io', ['leases'], ['get', 'create', 'patch', 'delete'])],
-    // A sweep finds what a dead run has left.
+    // Lets a sweep find what a dead run left behind.
     looks: [inOwnNamespace('coordination.k8s.io', ['leases'], ['list'])],
   },
   needs: ['kubernetes'],
@@ -50,13 +50,13 @@ export default defineProbe<{ namespace?: string }>({
       await lease.make();
     } catch (error) {
       const refused = error instanceof KubernetesFailure && !isPassing(error);
-      // Without a plain no it may have been made all the same: no answer, or an API server that gave up waiting for etcd.
-      if (refused) removed(true, 'it was not made');
+      // Without a clear rejection, it may have been created anyway: no answer, or the API server timed out waiting for etcd.
+      if (refused) removed(true, 'it was not created');
       else await remove();
       if (!(error instanceof KubernetesFailure)) throw error;
       throw new ExpectedError(`probe ${name}: ${error.message}`, error.exitCode, { cause: error });
     }
-    // A question's own deadline comes first: the library's must not.
+    // The check's own deadline must expire before the library's.
     const deadlineMs = timeoutMs + slackMs;
     return {
       streams: [
@@ -74,7 +74,7 @@ export default defineProbe<{ namespace?: string }>({
   byHand: ({ namespace, lease }) => [removal(String(namespace), String(lease))],
 });
 
-/** It has the run in its name, so that it can be nobody else's. */
+/** Its name includes the run id, so it can't be anyone else's. */
 async function removeLease(connection: KubernetesConnection, namespace: string, name: string): Promise<string> {
   try {
     await connection.request({ verb: 'delete', resource: 'leases', namespace, name, path: `${leasesIn(namespace)}/${name}`, method: 'DELETE' }, { deadlineMs: cleanDeadlineMs });
@@ -97,10 +97,10 @@ async function answered(call: () => Promise<unknown>): Promise<Answer> {
   }
 }
 
-/** What is done with the Lease. Reads and writes go to etcd: what the API server could answer by itself would say little. */
+/** The calls on the Lease. Reads and writes go to etcd: an answer from the API server's cache would prove little. */
 function leaseCalls(connection: KubernetesConnection, namespace: string, { run, name, clock, world }: ProbeContext) {
   const folder = leasesIn(namespace);
-  // A DNS subdomain: at most 253 of small letters, digits, '-' and '.', of which a letter or digit begins and ends it.
+  // A DNS subdomain: at most 253 lowercase letters, digits, '-' and '.', starting and ending with a letter or digit.
   const id = `firedrill-${run.id}-${name}`.toLowerCase().replaceAll(/[^a-z0-9-]/g, '-').slice(0, 253).replace(/-+$/, '');
   const call = (verb: string): Pick<KubernetesRequest, 'verb' | 'resource' | 'namespace' | 'name' | 'path'> =>
     ({ verb, resource: 'leases', namespace, name: id, path: `${folder}/${id}` });

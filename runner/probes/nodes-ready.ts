@@ -11,10 +11,10 @@ import { watchedStream } from './shared/watched-stream.ts';
 /** Are as many nodes ready as when the run began? */
 export default defineProbe<{ atLeast?: AtLeast }>({
   summary: 'checks that as many nodes are ready as at the start',
-  description: 'Lost nodes never count, their replacements do.',
+  description: 'Lost nodes never count, but their replacements do.',
   example: { atLeast: '80%' },
   schema: z.strictObject({
-    atLeast: atLeastSchema.optional().describe('How many nodes must be ready, such as `5` or `80%`; by default as many as when the run began'),
+    atLeast: atLeastSchema.optional().describe('How many nodes must be ready, such as `5` or `80%`; defaults to as many as at the start'),
   }),
   selects: ['names', 'labels', 'zone', 'notZone'],
   permissions: { iam: [], rbac: [inCluster('', ['nodes'], ['list', 'watch'])], looks: [heartbeatRule] },

@@ -4,7 +4,7 @@ import { Standings } from './shared/standing.ts';
 import { requireKubernetes, requireNamespace } from './shared/watched-select.ts';
 import { watchedStream } from './shared/watched-stream.ts';
 
-/** Has what was killed really gone? A pod that hangs in Terminating keeps its volumes, its name and its place on the node. */
+/** Are the killed pods really gone? A pod stuck in Terminating keeps its volumes, its name and its place on the node. */
 export default defineProbe({
   summary: 'checks that killed pods are gone, not stuck Terminating',
   example: { select: { namespace: 'shop' } },
@@ -21,7 +21,7 @@ export default defineProbe({
   defaults: { everyMs: 500, timeoutMs: 3000 },
 
   suits({ select }, { name, inventory }) {
-    // Nothing is ever left where there is nothing.
+    // A missing namespace would always pass.
     if (select?.namespace !== undefined) requireNamespace(inventory, select.namespace, name);
   },
 
@@ -30,14 +30,14 @@ export default defineProbe({
     const cluster = requireKubernetes(context);
     const pods = await cluster.open({ collection: 'pods', namespace: spec.select?.namespace });
     const nodes = await cluster.open({ collection: 'nodes' });
-    // Whether they answer is no matter.
+    // Whether they answer doesn't matter here.
     const standings = new Standings({ clock, hit }, nodes.items, (node) => [...pods.items.values()].flatMap((pod) => (pod.node === node ? [pod.uid] : [])));
 
     const judge = () => {
       standings.takeHits();
       const all = [...pods.items.values()].map((pod) => ({ pod, standing: standings.pod(pod) }));
       const still = all.flatMap(({ pod, standing }) => (standing === 'killed' ? [pod.name] : [])).sort();
-      if (still.length > 0) return { value: 'bad' as const, why: `still there: ${still.join(', ')}` };
+      if (still.length > 0) return { value: 'bad' as const, why: `not gone yet: ${still.join(', ')}` };
       return all.some(({ standing }) => standing === 'unknown') ? { value: 'unknown' as const, why: standings.why } : { value: 'good' as const };
     };
     return { streams: [watchedStream({ name, clock, timeoutMs, collections: [pods, nodes], judge, hit })], close: async () => {} };

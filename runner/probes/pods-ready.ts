@@ -8,15 +8,15 @@ import { atLeastSchema, labelSelectorOf, requireKubernetes, wantedOfThoseThere, 
 import { wantedSince } from './shared/wanted-since.ts';
 import { watchedStream } from './shared/watched-stream.ts';
 
-/** Are as many pods ready as should be, without those that were killed? */
+/** Are enough pods ready, not counting killed ones? */
 export default defineProbe<{ atLeast?: AtLeast }>({
   summary: 'checks that workloads have all their pods ready',
-  description: 'Killed pods never count, their replacements do.',
+  description: 'Killed pods never count, but their replacements do.',
   example: { select: { namespace: 'shop', owner: 'deployment/web' } },
   schema: z.strictObject({
     atLeast: atLeastSchema
       .optional()
-      .describe('How many pods must be ready, such as `4` or `90%`; by default as many as their workloads wanted when the run began'),
+      .describe('How many pods must be ready, such as `4` or `90%`; defaults to the desired replicas of their workloads at the start'),
   }),
   selects: ['namespace', 'labels', 'owner', 'node', 'zone', 'notZone'],
   permissions: {
@@ -35,7 +35,7 @@ export default defineProbe<{ atLeast?: AtLeast }>({
   async suits({ select = {}, atLeast }, { name, inventory, kubernetes }) {
     if (typeof atLeast === 'number' || matchPods(inventory.kubernetes!, select).length > 0) return;
     if ((await desiredBy(kubernetes!, select)) > 0) return;
-    // The inventory has only the namespaces that faults hit.
+    // The inventory only has the namespaces that faults hit.
     const pods = await kubernetes!.list({ collection: 'pods', namespace: select.namespace, labelSelector: labelSelectorOf(select.labels) });
     const zones = zonesOf(inventory.kubernetes!.nodes);
     if (!pods.some((pod) => isAlive(pod) && matches(pod, select, zones))) throw nothingMeant(select, name);
@@ -52,7 +52,7 @@ export default defineProbe<{ atLeast?: AtLeast }>({
     const nodes = await cluster.open({ collection: 'nodes' });
     const meant = [...pods.items.values()].filter((pod) => isAlive(pod) && matches(pod, select, zonesOf(nodes.items.values())));
     const workloads = typeof spec.atLeast === 'number' || isPlace(select) ? undefined : await follow(context, select);
-    // Where there is nothing else, they are what is meant.
+    // Pods that are normally set apart count if there are no others.
     const onlyApart = meant.length > 0 && meant.every(({ apart }) => apart);
     const counts = (pod: WatchedPod): boolean => onlyApart || !pod.apart;
     const before = meant.filter((pod) => pod.ready && counts(pod));
@@ -65,7 +65,7 @@ export default defineProbe<{ atLeast?: AtLeast }>({
 
     const judge = () => {
       const of = tally.counts();
-      // What a workload has too many of makes up for none of another.
+      // Surplus pods of one workload don't make up for missing pods of another.
       const desired = most?.();
       const counted = desired ? [...desired].map(([key, atMost]) => atMostOf(of.get(key), atMost)) : [...of.values()];
       const count = { good: sum(counted.map(({ good }) => good)), unknown: sum(counted.map(({ unknown }) => unknown)) };
@@ -84,7 +84,7 @@ export default defineProbe<{ atLeast?: AtLeast }>({
 });
 
 function nothingMeant(select: Select, probe: string): ExpectedError {
-  return new ExpectedError(`probe ${probe}: select ${describeSelect(select)} matches no pod, and no workload that would make one`);
+  return new ExpectedError(`probe ${probe}: select ${describeSelect(select)} matches no pod, and no workload that would create one`);
 }
 
 type Zones = ReadonlyMap<string | undefined, string>;
@@ -104,10 +104,10 @@ function matches(pod: WatchedPod, { labels = {}, owner, node, zone, notZone }: S
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, one) => total + one, 0);
 
-/** The workload that a pod counts for, whatever its version; those that have none count together. */
+/** The workload that a pod counts towards, whatever its version; pods without one count together. */
 function keyOf({ namespace, workload, labels }: Pick<WatchedPod, 'namespace' | 'workload' | 'labels'>): string {
   if (workload === undefined) return '';
-  // Argo Rollouts makes a ReplicaSet for each version, as a Deployment does.
+  // Argo Rollouts creates a ReplicaSet for each version, as a Deployment does.
   const version = `-${labels['rollouts-pod-template-hash']}`;
   return `${namespace} ${workload.endsWith(version) ? workload.slice(0, -version.length) : workload}`;
 }
@@ -122,8 +122,8 @@ function add(counts: Map<string, number>, pod: WatchedPod): void {
 }
 
 /**
- * How many pods of each workload count at most, so that one that has more makes up for no other: what it wants or, of a kind that
- * is not asked, what was ready when the run began. Pods that nothing makes anew count only where there is no workload that is asked.
+ * The most pods that count per workload, so that a surplus can't hide a shortfall elsewhere: its desired replicas or, for kinds that we don't
+ * read, the number ready at the start. Bare pods only count if there is no workload that we read.
  */
 function mostOf({ wanted }: Followed, ready: readonly WatchedPod[]): () => ReadonlyMap<string, number> {
   const workloads = wanted();
@@ -132,7 +132,7 @@ function mostOf({ wanted }: Followed, ready: readonly WatchedPod[]): () => Reado
   return () => new Map([...wanted(), ...others]);
 }
 
-/** No workload says how many of its pods go to a node or a zone. */
+/** Workloads don't specify how many of their pods run on a node or in a zone. */
 function isPlace({ node, zone, notZone }: Select): boolean {
   return node !== undefined || zone !== undefined || notZone !== undefined;
 }
@@ -143,7 +143,7 @@ function isMeant({ ref, podLabels }: WatchedWorkload, { labels = {}, owner }: Se
   return (owner === undefined || matchesPattern(ref, owner)) && matchesPatterns(podLabels, labels);
 }
 
-/** How many pods all workloads want that would make such ones; 0 for a node or a zone, of which none says anything. */
+/** The total desired replicas of the matching workloads; 0 when selecting by node or zone, which workloads don't specify. */
 async function desiredBy(cluster: Pick<ClusterWatch, 'list'>, select: Select): Promise<number> {
   if (isPlace(select)) return 0;
   const lists = await Promise.all(collectionsOf(select).map((collection) => cluster.list({ collection, namespace: select.namespace })));
@@ -152,11 +152,11 @@ async function desiredBy(cluster: Pick<ClusterWatch, 'list'>, select: Select): P
 
 interface Followed {
   readonly collections: readonly WatchedCollection<WatchedWorkload>[];
-  /** How many pods each workload wants that was there at first. */
+  /** The desired replicas of each workload that existed at the start. */
   wanted(): ReadonlyMap<string, number>;
 }
 
-/** What workloads want, as others scale them; as it was at first where these credentials may only list them. */
+/** Follows the desired replicas as others scale them; keeps the initial values if these credentials may list but not watch. */
 async function follow(context: ProbeContext, select: Select): Promise<Followed> {
   const cluster = requireKubernetes(context);
   const scopes = collectionsOf(select).map((collection) => ({ collection, namespace: select.namespace }));
@@ -168,7 +168,7 @@ async function follow(context: ProbeContext, select: Select): Promise<Followed> 
     const since = wantedSince(atFirst, context);
     return { collections, wanted: () => entries(atFirst.map((first) => collections.flatMap(({ items }) => items.get(first.uid) ?? [])[0] ?? first), since) };
   } catch (error) {
-    context.note(`probe ${context.name} goes by what workloads wanted at first: ${messageOf(error)}`);
+    context.note(`probe ${context.name} uses the replica counts from the start of the run: ${messageOf(error)}`);
     const lists = await Promise.all(scopes.map((scope) => cluster.list(scope)));
     const wanted = entries(lists.flat().filter((workload) => isMeant(workload, select)));
     return { collections: [], wanted: () => wanted };

@@ -9,17 +9,17 @@ import { flatFields } from './shared/flat-fields.ts';
 import { fieldDrift, isOfExperiment, packetDrift, packetPolicies } from './shared/packet-policies.ts';
 
 const pauseMs = 250;
-/** An experiment of AWS FIS that was stopped puts a network back soon, but not at once. */
+/** A stopped AWS FIS experiment restores the network soon, but not at once. */
 const experimentEndsMs = 60_000;
 
-/** Compares how things are with how they were at the start. */
+/** Compares the current state with the one at the start. */
 interface Comparison {
-  /** @returns a function that tells what has drifted; what firedrill is known to have changed by then is left out */
+  /** @returns a function that lists the drift, leaving out what firedrill is known to have changed by then */
   look(signal: AbortSignal): Promise<() => readonly string[]>;
 }
 
 const schema = z.strictObject({
-  buckets: z.array(z.string().min(1)).min(1).optional().describe('Buckets of S3, whose policy and public access block are compared. Without `select`, nothing else is'),
+  buckets: z.array(z.string().min(1)).min(1).optional().describe('S3 buckets whose policy and public access block are compared. Without `select`, nothing else is compared'),
 });
 type Spec = z.output<typeof schema> & { readonly select?: Select | undefined };
 
@@ -29,14 +29,14 @@ const ofMachines = [
 ];
 const ofBuckets = ['s3:GetBucketPolicy', 's3:GetBucketPublicAccessBlock'];
 
-/** Without a selection all machines are meant, unless the drill names something else. */
+/** Without a selection, all machines are compared, unless the drill names something else. */
 const machinesMeant = ({ select, buckets }: Spec): Select | undefined => (select === undefined && buckets ? undefined : selectsPods(select ?? {}) ? undefined : (select ?? {}));
 
-/** Are the rules as they were, by which packets pass and calls are allowed? */
+/** Are the network and access rules unchanged? */
 export default defineProbe<z.output<typeof schema>>({
-  summary: 'checks that rules of access are as they were at the start',
+  summary: 'checks that access rules are the same as at the start',
   description:
-    'Of selected machines it compares security groups, network ACLs, route tables and the role of their instance profile, with its policies, also where replacements come up; with `select: { namespace: … }` the network policies there. What drifted is named by its field. What firedrill itself changes is left out.',
+    'For the selected machines and their replacements, it compares security groups, network ACLs, route tables and the role of their instance profile with its policies; with `select: { namespace: … }`, the network policies there. Drift is reported by field. Changes made by firedrill itself are ignored.',
   example: { select: { role: 'vault' } },
   schema,
   selects: ['role', 'zone', 'notZone', 'tags', 'names', 'namespace'],
@@ -50,7 +50,7 @@ export default defineProbe<z.output<typeof schema>>({
 
   async suits(spec, { name, world, inventory: { instances } }) {
     const machines = machinesMeant(spec);
-    // What can't be read at all is better known before anything is broken.
+    // Find out before breaking anything whether this can be read at all.
     if (machines) await readerOfRoles(world, () => requireMachines(instances, machines, name))();
     if (spec.buckets) await requireBuckets(spec.buckets, world, name);
   },
@@ -61,7 +61,7 @@ export default defineProbe<z.output<typeof schema>>({
     const ask = async (signal: AbortSignal): Promise<Answer> => {
       const looks = await Promise.allSettled(compared.map((one) => one.look(signal)));
       const drifted = (): string[] => looks.flatMap((look) => (look.status === 'fulfilled' ? look.value() : []));
-      // A change of firedrill's own may be seen before its call is answered.
+      // One of firedrill's own changes may be visible before its call returns.
       while (drifted().length > 0 && hit().some(({ isUnsure }) => isUnsure)) await clock.sleep(pauseMs, signal);
       const [first, ...more] = drifted();
       if (first !== undefined) return { value: 'bad', why: more.length > 0 ? `${first} (and ${more.length} more)` : first };
@@ -94,7 +94,7 @@ async function compareThings(read: (signal?: AbortSignal) => Promise<Things>): P
   };
 }
 
-/** @throws ExpectedError when one is not there: of it nothing could be told */
+/** @throws ExpectedError when a bucket doesn't exist, as there would be nothing to compare */
 async function requireBuckets(buckets: readonly string[], world: World, probe: string): Promise<void> {
   const there = await readBuckets(world, buckets);
   const missing = buckets.find((bucket) => !there.has(`bucket ${bucket}`));
@@ -110,20 +110,20 @@ async function comparePackets(select: Select, { name, world, platform, changes, 
       const instances = platform ? (await platform.next(signal)).instances : [];
       const now = await packetPolicies(ec2, machinesOf(instances, select), { known: before.vpcs, signal });
       const ofExperiments = now.acls.filter(isOfExperiment).map(({ id }) => id);
-      // The fault fis-experiment starts none that changes a network; a command of the drill may.
+      // The fis-experiment fault never starts one that changes a network, but a command of the drill may.
       const isOurs = (): boolean => inForce('command')?.some(({ toMs }) => clock.now() < toMs + experimentEndsMs) ?? false;
       return () => packetDrift(before, now, new Set([...own(), ...(isOurs() ? ofExperiments : [])]));
     },
   };
 }
 
-/** The machines that a selection means; one that starts has its rules already. */
+/** The machines that match a selection; a pending one already has its rules. */
 function machinesOf(instances: readonly Instance[], select: Select): Instance[] {
   const there = instances.map((one) => (one.state === 'pending' ? { ...one, state: 'running' } : one));
   return matchInstances({ instances: there, groups: [], volumes: [], etcd: undefined }, select);
 }
 
-/** @throws ExpectedError when there are none: of them nothing could be told */
+/** @throws ExpectedError when there are none, as there would be nothing to compare */
 function requireMachines(instances: readonly Instance[], select: Select, probe: string): Instance[] {
   const found = machinesOf(instances, select);
   if (found.length === 0) throw new ExpectedError(`probe ${probe}: select ${describeSelect(select)} matches no running instance`);

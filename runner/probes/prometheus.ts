@@ -3,7 +3,7 @@ import { defineProbe } from '../kinds/index.ts';
 import { compared, comparisonSchema, monitoring } from './shared/monitoring.ts';
 
 const schema = z.strictObject({
-  query: z.string().min(1).describe('A PromQL expression, evaluated at the moment of asking'),
+  query: z.string().min(1).describe('A PromQL expression, evaluated at the time of each check'),
   is: comparisonSchema,
 });
 type Spec = z.output<typeof schema>;

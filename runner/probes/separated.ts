@@ -8,9 +8,9 @@ import { farSide, nearSide, PlaceChoice, type Neighbour, type Place } from './sh
 
 type Spec = z.output<typeof outOfReachSchema>;
 
-/** More would be a scan. */
+/** Any more would be a port scan. */
 const mostConnections = 256;
-/** AWS is asked each second: when it tells nothing for longer than this, there may be machines that nobody has tried. */
+/** AWS is polled every second. If its data is older than this, there may be machines that we haven't tried. */
 const staleMs = 15_000;
 
 const workloads = ['deployments', 'statefulsets', 'daemonsets', 'replicasets'];
@@ -20,7 +20,7 @@ const podRules = [...clusterRules, inNamespaces('', ['pods'], ['list']), inNames
 export default defineProbe<Spec>({
   summary: 'checks that one part of the platform can\'t reach another',
   description:
-    'Tries to connect from selected machines, or from pods, to what must be out of reach, by IPv4 and IPv6. Connections that are refused or get no answer are good. A connection that can be made is a breach: the verdict begins with it, and is never held.',
+    'Tries to connect from the selected machines or pods to what must be out of reach, over IPv4 and IPv6. Connections that are refused or time out are good. A successful connection is a breach: it leads the verdict, which is then never held.',
   example: { select: { role: 'web' }, to: { role: 'vault' }, ports: [22, 5432] },
   schema: outOfReachSchema,
   selects: ['role', 'zone', 'notZone', 'tags', 'names', 'namespace', 'labels', 'owner', 'pick'],
@@ -48,7 +48,7 @@ export default defineProbe<Spec>({
     if (!selectsPods(select)) await world.machines();
     const behind = await requireSides(spec, { name, world, instances: platform?.latest()?.instances ?? [] });
     const choice = new PlaceChoice(select.pick === 'all');
-    /** Those that were killed are tried where they were until others are there: theirs is the place that a hole would lead to. */
+    /** Killed machines are still tried at their old addresses until those are reused: that is where a hole would lead. */
     const last = new Map(behind.map((one) => [one.id, one]));
 
     const neighbours = async (instances: readonly Instance[], signal: AbortSignal): Promise<Neighbour[]> => {
@@ -66,24 +66,24 @@ export default defineProbe<Spec>({
       const [places, others] = await Promise.all([nearSide(select, { world, instances, signal }), neighbours(instances, signal)]);
       const ends = endsOf(others, ports);
       const chosen = choice.choose(places.filter(({ id }) => !others.some((one) => one.id === id)), hit());
-      if (ends.length === 0) return { value: 'unknown', why: `there is nothing that ${describeSelect(to)} means` };
+      if (ends.length === 0) return { value: 'unknown', why: `nothing matches ${describeSelect(to)}` };
       if (ends.length > mostConnections) return { value: 'unknown', why: `more than ${mostConnections} connections would have to be tried` };
-      if (chosen.length === 0) return { value: 'unknown', why: 'there is nothing to try it from' };
+      if (chosen.length === 0) return { value: 'unknown', why: 'there is nothing to connect from' };
       const doubt = await firstBreach(chosen, ends, { signal, choice });
       if (typeof doubt === 'object') return doubt;
       const isStale = view !== undefined && clock.now() - view.seenMs > staleMs;
-      const why = doubt ?? (isStale ? 'AWS does not tell which machines are there' : undefined);
+      const why = doubt ?? (isStale ? 'the list of machines from AWS is out of date' : undefined);
       return why === undefined ? { value: 'good' } : { value: 'unknown', why };
     };
     return {
-      // Bad is a breach, and nothing else is.
+      // Only a breach is bad.
       streams: [{ name, indirect: true, ask: (signal) => ask(signal).catch((error: unknown) => ({ value: 'unknown', why: messageOf(error) })) }],
       close: async () => {},
     };
   },
 });
 
-/** Tries all from each place. One that gets through is told at once: another place may never answer. @returns why something isn't known */
+/** Tries every end from every place. A breach is reported at once, as another place may never answer. @returns the breach, or why the result is unknown */
 async function firstBreach(places: readonly Place[], ends: readonly FarEnd[], { signal, choice }: { readonly signal: AbortSignal; readonly choice: PlaceChoice }): Promise<Answer | string | undefined> {
   const { promise: breach, resolve } = Promise.withResolvers<Answer>();
   const script = knockingScript(ends);
@@ -100,7 +100,7 @@ async function firstBreach(places: readonly Place[], ends: readonly FarEnd[], { 
     return knocked.doubt && `from ${place.name}: ${knocked.doubt}`;
   });
   const all = Promise.all(doubts).then((found) => found.find((why) => why !== undefined));
-  // Of a breach and the last doubt that come together, the breach counts.
+  // If a breach and the last unknown result arrive together, the breach wins.
   return Promise.race([breach, all]);
 }
 
@@ -109,20 +109,20 @@ function endsOf(neighbours: readonly Neighbour[], ports: readonly number[]): Far
 }
 
 /**
- * @returns all that is behind the wall
- * @throws ExpectedError when there is nobody on one of the sides, or too much to try
+ * @returns everything behind the wall
+ * @throws ExpectedError when either side is empty, or there are too many connections to try
  */
 async function requireSides({ select = {}, to, hosts = [], ports }: Spec & { readonly select?: Select | undefined }, { name, world, instances }: Pick<ProbeContext, 'name' | 'world'> & { readonly instances: readonly Instance[] }): Promise<Neighbour[]> {
   const refuse = (why: string): never => {
     throw new ExpectedError(`probe ${name}: ${why}`);
   };
   if (to === undefined && hosts.length === 0) refuse('say what must be out of reach: give to, such as { role: vault }, or hosts');
-  if (select.pick !== undefined && select.pick !== 'all' && select.pick !== 'one-per-zone') refuse(`pick is ${select.pick}; give all, or one-per-zone, which it is when left out`);
+  if (select.pick !== undefined && select.pick !== 'all' && select.pick !== 'one-per-zone') refuse(`pick is ${select.pick}; give all, or one-per-zone (the default)`);
   const behind = to ? await farSide(to, { world, instances }) : [];
   if (to && behind.length === 0) refuse(`to ${describeSelect(to)} matches nothing`);
   const places = (await nearSide(select, { world, instances })).filter(({ id }) => !behind.some((one) => one.id === id));
-  if (places.length === 0) refuse(`${describeSelect(select)} matches nothing from which connections could be tried`);
+  if (places.length === 0) refuse(`${describeSelect(select)} matches nothing to connect from`);
   const tries = endsOf(behind, [ports].flat()).length + hosts.length * [ports].flat().length;
-  if (tries > mostConnections) refuse(`${tries} connections would be tried from each place, and ${mostConnections} are the most; name fewer ports, or less in to`);
+  if (tries > mostConnections) refuse(`${tries} connections would be tried from each place, but the maximum is ${mostConnections}; list fewer ports, or select fewer targets in to`);
   return behind;
 }

@@ -8,12 +8,12 @@ import { targetKey, TargetStandings, type TargetStanding } from './shared/target
 import { atLeastSchema, countText, wantedOfThoseThere, type AtLeast } from './shared/watched-select.ts';
 import { watchedStream } from './shared/watched-stream.ts';
 
-/** Does a load balancer have somebody to send to? */
+/** Does a load balancer have enough targets to send traffic to? */
 export default defineProbe<{ atLeast?: AtLeast | undefined }>({
-  summary: 'checks that target groups have their healthy targets',
-  description: 'Good while each selected target group of a load balancer has as many healthy targets as at the start. `names` are those of target groups; without `select`, all that have a healthy target are watched. What a fault has hit counts again once it has answered, or the load balancer has had the time to check it.',
+  summary: 'checks that target groups have enough healthy targets',
+  description: 'Good while each selected target group of a load balancer has as many healthy targets as at the start. `names` lists target groups; without `select`, all that have a healthy target are watched. A target that a fault has hit counts again once it has answered, or the load balancer has had time to check it.',
   example: { select: { names: ['web'] } },
-  schema: z.strictObject({ atLeast: atLeastSchema.optional().describe('How many healthy targets are enough in each group: a number, or a percentage of those at the start') }),
+  schema: z.strictObject({ atLeast: atLeastSchema.optional().describe('How many healthy targets each group needs: a number, or a percentage of those at the start') }),
   selects: ['names'],
   permissions: { iam: ['elasticloadbalancing:DescribeTargetGroups', 'elasticloadbalancing:DescribeTargetHealth'] },
   asksTargets: true,
@@ -61,7 +61,7 @@ export default defineProbe<{ atLeast?: AtLeast | undefined }>({
       });
       const sure = short.filter(({ isSure }) => isSure);
       if (sure.length > 0) return { value: 'bad', why: namesOf(sure.map(({ says }) => says)) };
-      return short.length === 0 ? { value: 'good' } : { value: 'unknown', why: hit().some(({ isUnsure }) => isUnsure) ? 'a fault is being injected' : `${namesOf(short.map(({ says }) => says))}: what is reported of the others is from before the fault was over` };
+      return short.length === 0 ? { value: 'good' } : { value: 'unknown', why: hit().some(({ isUnsure }) => isUnsure) ? 'a fault is being injected' : `${namesOf(short.map(({ says }) => says))}: the reports on the others are from before the fault ended` };
     };
 
     await look();
@@ -84,14 +84,14 @@ export default defineProbe<{ atLeast?: AtLeast | undefined }>({
   },
 });
 
-/** What was reported of a group. */
+/** A report on a group. */
 interface Look {
   readonly group: TargetGroup;
   readonly targets: readonly RegisteredTarget[];
   readonly askedMs: number;
 }
 
-/** Whether a group has the targets of a load balancer that is a target itself. */
+/** Whether a group belongs to a load balancer that is itself a target. */
 function isBehind({ balancers }: TargetGroup, { group, targets }: Look): boolean {
   return group.targetType === 'alb' && targets.some(({ id }) => balancers.includes(id));
 }
@@ -107,14 +107,14 @@ function askable({ group, targets }: Look, standings: TargetStandings, platform:
   });
 }
 
-/** Since when a state that has changed between two looks may have been so; Infinity where none has. */
+/** The earliest time at which a state may have changed between two reports; Infinity if none has. */
 function turnedAfter(before: Look | undefined, { group, targets }: Look, answers: PodAnswers | undefined): number {
   if (!before) return Infinity;
   const times = before.targets.flatMap((was) => {
     const key = targetKey(group, was);
     const state = targets.find((target) => targetKey(group, target) === key)?.state;
     if (state === was.state) return [];
-    // Where nobody asked it, it has failed for some checks by now.
+    // Unless we asked it directly, it has already been failing for several health checks.
     return was.state === 'healthy' && state === 'unhealthy' && !answers?.of(key) ? before.askedMs - (group.noticedMs ?? 0) : before.askedMs;
   });
   return Math.min(...times, targets.length > before.targets.length ? before.askedMs : Infinity);
@@ -123,7 +123,7 @@ function turnedAfter(before: Look | undefined, { group, targets }: Look, answers
 const isHealthy = ({ state }: RegisteredTarget): boolean => state === 'healthy';
 
 /**
- * The target groups that are meant, each with its healthy targets.
+ * The selected target groups, each with its healthy targets.
  *
  * @throws ExpectedError when there is none, or one that is named has no healthy target
  */
@@ -134,7 +134,7 @@ async function groupsWithTargets(client: LoadBalancingClient, { names }: Select,
   const meant = all.filter(({ name, balancers }) => names?.includes(name) ?? balancers.length > 0);
   const found = await Promise.all(meant.map(async (group) => ({ group, healthy: (await client.targets(group.arn)).filter(isHealthy) })));
   const empty = found.find(({ healthy }) => healthy.length === 0);
-  if (names && empty) throw new ExpectedError(`probe ${probe}: target group ${empty.group.name} has no healthy target, so nothing could be lost there`);
+  if (names && empty) throw new ExpectedError(`probe ${probe}: target group ${empty.group.name} has no healthy target, so there is nothing to watch`);
   const used = found.filter(({ healthy }) => healthy.length > 0);
   if (used.length === 0) throw new ExpectedError(`probe ${probe}: select ${describeSelect({ ...(names && { names }) })} matches no target group with a healthy target`);
   return used;

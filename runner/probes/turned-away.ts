@@ -8,12 +8,12 @@ import { requireRequests } from './traffic/requests-in-window.ts';
 
 const schema = z.strictObject({
   url: requestShape.url,
-  rate: rate.prefault('40/s').describe('How many marked requests are sent'),
-  ordinary: rate.prefault('10/s').describe('How many are sent without the mark, which have to succeed'),
+  rate: rate.prefault('40/s').describe('The rate of marked requests'),
+  ordinary: rate.prefault('10/s').describe('The rate of unmarked requests, which must succeed'),
   refusal: z
-    .strictObject({ status: z.int().min(400).max(599).default(403).describe('Its status'), body: z.string().min(1).default('403 Forbidden').describe('A text in its body, so that the answer of a service is not taken for a refusal') })
+    .strictObject({ status: z.int().min(400).max(599).default(403).describe('Its status'), body: z.string().min(1).default('403 Forbidden').describe('Text in its body, so that a response from the service is not mistaken for a refusal') })
     .prefault({})
-    .describe('How the edge refuses a request; by default as AWS WAF does'),
+    .describe('How the edge refuses a request; defaults to what AWS WAF does'),
 });
 type Spec = z.output<typeof schema>;
 
@@ -21,11 +21,11 @@ type Spec = z.output<typeof schema>;
 const ruleKind = 'edge-rule';
 const defaults = { everyMs: 250, timeoutMs: 5_000 };
 
-/** Is a flood refused where it comes in, and nobody else with it? */
+/** Is a flood refused at the edge, without affecting anyone else? */
 export default defineProbe<Spec>({
   summary: 'checks that marked requests are refused at the edge',
   description:
-    `Sends requests with the mark of the run, the header \`${markHeader}\`, and ordinary ones. Good while the edge refuses all of the first and the others succeed. In a drill with the fault \`${ruleKind}\`, marked requests have to be refused only while its rule is in place.`,
+    `Sends requests marked with the run's \`${markHeader}\` header, and ordinary ones. Good while the edge refuses all marked requests and the ordinary ones succeed. In a drill with the fault \`${ruleKind}\`, marked requests only have to be refused while its rule is in place.`,
   example: { url: 'http://shop.example.com/', rate: '40/s' },
   schema,
   selects: [],
@@ -57,7 +57,7 @@ export default defineProbe<Spec>({
   },
 });
 
-/** Before there is a rule, and once it is taken out again, any answer will do. */
+/** Before the rule is added and after it is removed, any response will do. */
 function onlyWhile(counts: (sentMs: number) => boolean, sender: Sender, clock: Clock): Sender {
   return {
     send(done) {
@@ -68,7 +68,7 @@ function onlyWhile(counts: (sentMs: number) => boolean, sender: Sender, clock: C
   };
 }
 
-/** @throws ExpectedError when some windows would be without a request */
+/** @throws ExpectedError when some windows would have no request */
 function requireEnough({ rate: marked, ordinary, every: everyMs = defaults.everyMs }: Spec & { every?: number | undefined }, name: string): void {
   requireRequests(name, Math.min(marked, ordinary), everyMs);
 }

@@ -5,7 +5,7 @@ import { defineProbe, describeSelect, matchInstances } from '../kinds/index.ts';
 import { namesOf } from './shared/few-names.ts';
 import { withoutKilled } from './shared/terminated-targets.ts';
 
-/** Is every data volume attached to a machine that runs? */
+/** Is every data volume attached to a running machine? */
 export default defineProbe({
   summary: 'checks that data volumes are attached to running instances',
   description: 'Watches the volumes that the selected instances had when the run began.',
@@ -21,7 +21,7 @@ export default defineProbe({
 
   async open(spec, { name, platform, hit, world }) {
     const select = spec.select ?? {};
-    if (!platform) throw new ExpectedError(`probe ${name}: environment ${world.environment.name} has no aws part, and this needs AWS`);
+    if (!platform) throw new ExpectedError(`probe ${name}: environment ${world.environment.name} has no aws section, which this probe needs`);
     const known = volumesOf(platform.latest()?.instances ?? [], select, name);
 
     const ask = async (signal: AbortSignal): Promise<Answer> => {
@@ -49,7 +49,7 @@ export default defineProbe({
 });
 
 /**
- * The data volumes that are meant, by id, each in words: which one of whom.
+ * The selected data volumes by id, each with a description that names its machine.
  *
  * @throws ExpectedError when there are none
  */

@@ -9,15 +9,15 @@ import { atLeastSchema, countText, labelSelectorOf, podsIfAllowed, requireKubern
 import { wantedSince } from './shared/wanted-since.ts';
 import { watchedStream } from './shared/watched-stream.ts';
 
-/** Does every workload have what it wanted when the run began, by what its controller says and by how its pods stand? */
+/** Does every workload have the replicas that it wanted at the start, according to both its controller and its pods' standing? */
 export default defineProbe<{ atLeast?: AtLeast }>({
   summary: 'checks that workloads have all their pods available',
-  description: 'Watches Deployments, StatefulSets and DaemonSets. What a fault has scaled down is not complete; what others scale counts as they have it.',
+  description: 'Watches Deployments, StatefulSets and DaemonSets. A workload that a fault has scaled down counts as incomplete; if anyone else scales one, the new count applies.',
   example: { select: { namespace: 'shop', owner: 'deployment/web' } },
   schema: z.strictObject({
     atLeast: atLeastSchema
       .optional()
-      .describe('How many pods of each workload must be available, of any version, such as `4` or `75%`; by default all, of the newest version'),
+      .describe('How many pods of each workload must be available, of any version, such as `4` or `75%`; defaults to all, on the newest version'),
   }),
   selects: ['namespace', 'labels', 'names', 'owner'],
   permissions: {
@@ -34,7 +34,7 @@ export default defineProbe<{ atLeast?: AtLeast }>({
     requireSome(lists.flat().filter((workload) => matches(workload, select)), select, name);
   },
 
-  // Its labels are not those of its pods.
+  // A workload's labels are not those of its pods.
   foresee: ({ select = {}, atLeast }, foresight) => (select.labels || select.names ? undefined : podsProspect(select, atLeast, foresight)),
 
   async open(spec, context) {
@@ -68,7 +68,7 @@ function scopesOf({ namespace, labels, owner }: Select): WatchScope<'deployments
   return wanted.map((collection) => ({ collection, namespace, labelSelector: labelSelectorOf(labels) }));
 }
 
-/** @throws ExpectedError when the selection means none */
+/** @throws ExpectedError when the selection matches nothing */
 function requireSome(workloads: readonly WatchedWorkload[], select: Select, probe: string): readonly WatchedWorkload[] {
   if (workloads.length > 0) return workloads;
   throw new ExpectedError(`probe ${probe}: select ${describeSelect(select)} matches no Deployment, StatefulSet or DaemonSet`);
@@ -82,14 +82,14 @@ function keyOf({ namespace, ref }: WatchedWorkload): string {
   return `${namespace} ${ref}`;
 }
 
-/** @param count of its pods, by how they stand; undefined where nobody may look at them */
+/** @param count its pods by standing; undefined if we may not watch them */
 function stateOf({ ref, desired, updated, all, ready, available, observed }: WatchedWorkload, atLeast: AtLeast | undefined, count: Count | undefined, whyUnknown = ''): Answer {
   const bad = (what: string): Answer => ({ value: 'bad', why: `${ref}: ${what}` });
-  if (!observed) return bad('its controller has not seen its newest version');
+  if (!observed) return bad('its controller has not processed the latest change');
   const wanted = wantedOf(atLeast, desired);
   if (atLeast === undefined && updated < desired) return bad(countText(updated, desired, 'up to date'));
-  // As `kubectl rollout status` has it: what is ready may be the old ones.
-  if (atLeast === undefined && all > updated) return bad(`${all - updated} of an older version`);
+  // As in `kubectl rollout status`: the ready pods may be the old ones.
+  if (atLeast === undefined && all > updated) return bad(`${all - updated} still on an older version`);
   if (ready < wanted) return bad(countText(ready, wanted, 'ready'));
   if (available < wanted) return bad(countText(available, wanted, 'available'));
   const stands = answerOf(count ?? { good: available, unknown: 0 }, wanted, 'ready', whyUnknown);

@@ -40,4 +40,4 @@ limits: { zones: 0, instances: 0, etcdMembersDown: 1, podsOfWorkload: all }
 recovery: { timeout: 5m, stableFor: 8s }
 
 failsWhen:
-  - { sabotage: no-reschedule, slo: the backlog is cleared, because: still bad (events wait to be processed) }
+  - { sabotage: no-reschedule, slo: the backlog is cleared, because: still bad (events are waiting to be processed) }

@@ -38,4 +38,4 @@ limits: { zones: 0, instances: 0, etcdMembersDown: 0, podsOfWorkload: all }
 recovery: { timeout: 5m, stableFor: 5s }
 
 failsWhen:
-  - { sabotage: shift-ignored, slo: every customer is served again, because: leads on into }
+  - { sabotage: shift-ignored, slo: every customer is served again, because: still resolves to an address in }

@@ -96,7 +96,7 @@ function honours(kind: string, probe: Probe): void {
     };
     await assert.rejects(
       () => probe.open({ kind, ...fewest(probe) }, context),
-      (error) => error instanceof ExpectedError && /has no [a-z]+ part/.test(error.message),
+      (error) => error instanceof ExpectedError && /has no [a-z]+ (part|section)/.test(error.message),
     );
     await world.close();
   });

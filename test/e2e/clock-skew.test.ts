@@ -60,8 +60,8 @@ echo $! > /run/by-hand`);
     it('refuses in a container, and without the right to set the clock', async () => {
       const inside = (command: string) => clientOf({ run: async (one, script) => machine.machines.run(one, `${command} sh -s <<'end-of-script'\n${script}\nend-of-script`) });
       const objections = async (command: string): Promise<string> => (await faultHere(clockSkew, inside(command)).plan()).objections.join();
-      assert.match(await objections('unshare --pid --fork --mount-proc'), /it is a container, and has the clock of its host/);
-      assert.match(await objections('setpriv --reuid nobody --clear-groups'), /may not set the clock/);
+      assert.match(await objections('unshare --pid --fork --mount-proc'), /it is a container and shares the clock of its host/);
+      assert.match(await objections('setpriv --reuid nobody --clear-groups'), /not allowed to set the clock/);
     });
   });
 }

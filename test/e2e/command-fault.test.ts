@@ -64,7 +64,7 @@ recovery: { timeout: 1m, stableFor: 1s }
     await running.says(/phase: baseline/);
     appendFileSync(join(folder, 'down.sh'), 'touch changed\n');
     const { stdout } = await running.ended;
-    assert.match(stdout, /a script of down has changed since this was planned/);
+    assert.match(stdout, /a script of down changed after planning/);
     assert.equal(existsSync(join(folder, 'changed')), false);
   });
 

@@ -44,9 +44,9 @@ if (hasOwnKernel) {
       const inContainer = { ...machine.machines, run: (where: Parameters<typeof run>[0], script: string) => run(where, `unshare --pid --fork --mount-proc sh <<'inside'\n${script}\ninside`) };
       const refusals: [path: string, why: RegExp, machines?: typeof inContainer][] = [
         ['/none', /there is no folder \/none/],
-        ['/', /may not write to \//],
-        ['/run', /\/run has what restores the machine/],
-        ['/tmp/data', /this machine is a container, and \/tmp\/data may be on a disk that others outside of it use/, inContainer],
+        ['/', /not allowed to write to \//],
+        ['/run', /\/run holds the scripts that restore the machine/],
+        ['/tmp/data', /this machine is a container, and \/tmp\/data may be on a disk that is shared with its host/, inContainer],
       ];
       for (const [path, why, machines = machine.machines] of refusals) {
         assert.match((await faultHere(diskFill, machines).plan({ path })).objections.join(), why);

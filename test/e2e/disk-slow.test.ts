@@ -71,7 +71,7 @@ describe('a disk that is slow or fails for one process', () => {
     const { objections } = await slow.plan({ process: { port: user.port } });
     other.kill('SIGTERM');
     await once(other, 'exit');
-    assert.match(objections.join(), new RegExp(`^peer-1: shop \\(${user.pid}\\) is traced by strace \\(${other.pid}\\) already$`));
+    assert.match(objections.join(), new RegExp(`^peer-1: shop \\(${user.pid}\\) is already traced by strace \\(${other.pid}\\)$`));
   });
 
   it('fails with the error that the drill names', async () => {

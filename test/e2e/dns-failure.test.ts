@@ -44,7 +44,7 @@ describe('dns-failure', function () {
       const one = machines.underTest(dnsFailure);
       const plan = await one.plan({ select: { names: ['here'] }, answers });
       if (answers !== 'none' && !rewrites()) {
-        assert.match(plan.objections.join(), /^here: the kernel lacks what this takes of nftables: .*Operation not permitted/);
+        assert.match(plan.objections.join(), /^here: the kernel lacks an nftables feature that this needs: .*Operation not permitted/);
         return;
       }
       assert.deepEqual(plan.objections, []);
@@ -62,7 +62,7 @@ describe('dns-failure', function () {
     const hasNetem = machines.can('there', 'tc qdisc add dev lo root netem delay 1ms');
     const one = machines.underTest(dnsFailure);
     const plan = await one.plan({ select: { names: ['here'] }, delay: '800ms' });
-    assert.deepEqual(plan.objections, hasNetem ? [] : ['here: this kernel has no netem, which delay, jitter and duplicates take; answers works without it']);
+    assert.deepEqual(plan.objections, hasNetem ? [] : ['here: this kernel has no netem, which delay, jitter and duplicates need; answers works without it']);
     if (!hasNetem) return;
     await one.inject(plan);
     assert.equal(await answer(), 'ETIMEOUT', 'this resolver waits for half a second');

@@ -46,7 +46,7 @@ for (const { name, program } of someEtcds) describe(`etcd-space on ${name}`, () 
   it('makes every member refuse writes and is seen to, also after a restart, until it is undone', async () => {
     const plan = await one.plan();
     const seen = async () => [...new Set((await one.observe(plan)).map(({ took, says }) => `${took}: ${says}`))].join();
-    assert.equal(await seen(), 'false: etcd takes writes');
+    assert.equal(await seen(), 'false: etcd accepts writes');
     await one.inject(plan);
     assert.equal(await seen(), 'true: etcd refuses writes at 3 of 3 endpoints');
     assert.deepEqual(await writes(), [full, full, full]);
@@ -111,7 +111,7 @@ describe('an etcd that firedrill makes refuse writes', function () {
     const ended = await start('run', 'etcd-out-of-space', '--yes', '--set', 'room-again-after=2s').ended;
     // A machine that stood still lets a drill tell nothing: that is no wrong verdict.
     assert.ok([0, 4].includes(ended.code), ended.stdout + ended.stderr);
-    assert.match(ended.stdout, /fault space: undone: .*ended the alarm NOSPACE/);
+    assert.match(ended.stdout, /fault space: undone: .*disarmed the NOSPACE alarm/);
     assert.equal(await write(etcd.endpoints[0]!), 'taken');
   });
 
@@ -124,7 +124,7 @@ describe('an etcd that firedrill makes refuse writes', function () {
     await killed('--no-watchdog');
     assert.equal(await write(etcd.endpoints[0]!), full);
     rmSync(join(cwd, 'runs'), { recursive: true });
-    assert.match((await expect(0, 'recover', '--sweep', '--env', 'environments/default.yaml')).stdout, /fault space .*ended the alarm NOSPACE/);
+    assert.match((await expect(0, 'recover', '--sweep', '--env', 'environments/default.yaml')).stdout, /fault space .*disarmed the NOSPACE alarm/);
     assert.equal(await write(etcd.endpoints[0]!), 'taken');
   });
 });

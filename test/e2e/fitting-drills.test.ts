@@ -38,7 +38,7 @@ describe('drills that fit an etcd with one member in each zone', function () {
 
   it('are named in place of one that has nothing to hit there', async () => {
     const { stderr } = await expectExit(2, 'plan', 'etcd-leader-loss', '--env', env);
-    assert.match(stderr, /matches no etcd member on a running instance of EC2 or in a pod; there is none at all\nwhat this platform can run: etcd-leader-paused, /);
+    assert.match(stderr, /matches no etcd member on a running EC2 instance or in a pod; there is none at all\nwhat this platform can run: etcd-leader-paused, /);
   });
 
   it('are all that a forecast recommends', async () => {

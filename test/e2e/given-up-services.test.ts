@@ -53,8 +53,8 @@ if (hasOwnKernel) {
       await fault.inject(plan);
       await untilFailed('etcd', 'etcdctl --command-timeout 1s put a b > /dev/null 2>&1');
 
-      assert.match(await fault.undo(plan), /; systemd had given up on etcd\.service, which firedrill started again$/);
-      assert.deepEqual(fault.missed, ['on peer-1, systemd had given up on etcd.service, which firedrill started again']);
+      assert.match(await fault.undo(plan), /; systemd had given up on etcd\.service, which firedrill restarted$/);
+      assert.deepEqual(fault.missed, ['on peer-1, systemd had given up on etcd.service, which firedrill restarted']);
       assert.equal(await machine.sh('etcdctl put a c'), 'OK');
       assert.deepEqual(await fault.missing(plan), []);
     });
@@ -77,7 +77,7 @@ if (hasOwnKernel) {
       // Its time is over.
       await machine.sh('systemctl start firedrill-run-1-f.service; while [ -e /run/firedrill-faults/firedrill-run-1-f ]; do sleep 0.1; done; systemctl stop firedrill-run-1-f.timer || :');
       assert.equal(await states('db'), 'active');
-      assert.match(await undo(), /: restored by the machine itself; systemd had given up on db\.service, which firedrill started again$/);
+      assert.match(await undo(), /: restored by the machine itself; systemd had given up on db\.service, which firedrill restarted$/);
     });
 
     it('one that is not set to restart is named, and the fault counts as not undone until somebody has seen to it', async () => {

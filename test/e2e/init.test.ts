@@ -26,7 +26,7 @@ describe('firedrill init, on a cluster with a Deployment and an etcd beside it',
 
   it('says which Service is missing, and how to make it', async () => {
     const { stdout } = await expect(0, 'init', '--kubeconfig', cluster.api.kubeconfig);
-    assert.match(stdout, /there is no EndpointSlice of api.*kubectl expose deployment api --namespace default --port <port>/);
+    assert.match(stdout, /there is no EndpointSlice for api.*kubectl expose deployment api --namespace default --port <port>/);
   });
 
   it('names a kubeconfig that is not there, and no environment file', async () => {

@@ -97,7 +97,7 @@ describe('the resize of running pods on a real API server', () => {
       // A request of 100m would make the pod Guaranteed.
       assert.deepEqual((await live()).status.containerStatuses[0].resources, { limits: { cpu: '100m', memory: '64Mi' }, requests: { cpu: '99m', memory: '64Mi' } });
       assert.equal((await live()).metadata.annotations['firedrill.dev/run'], 'run-1');
-      assert.equal(await cpuThrottle.undo!(plan.undo!, context), 'throttled has its CPU limit of 500m again');
+      assert.equal(await cpuThrottle.undo!(plan.undo!, context), 'restored the CPU limit of throttled to 500m');
     } finally {
       kubelet.abort();
       await obeying;

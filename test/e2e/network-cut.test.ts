@@ -87,7 +87,7 @@ describe('network-cut', function () {
     const one = machines.underTest(networkCut, undefined, { also: '10.9.0.3' });
     const plan = await one.plan({ select });
     assert.deepEqual(plan.targets.map(({ name }) => name), ['here', 'also']);
-    assert.deepEqual(plan.objections, ['here is the same computer as also, and what they send to each other never gets to a network; run it where each has a computer of its own']);
+    assert.deepEqual(plan.objections, ['here is the same computer as also, so traffic between them never reaches a network; run the drill where they are separate computers']);
     assert.deepEqual((await one.plan({ select, peers: { names: ['there'] } })).objections, []);
   });
 

@@ -78,7 +78,7 @@ describe('network-slow', function () {
     assert.ok(machines.can('here', 'ip route del default'));
     const one = machines.underTest(networkSlow);
     const select = { names: ['here'] };
-    assert.deepEqual((await one.plan({ select, loss: '20%' })).objections, ['here: it has no default route, by which everybody is reached: say in the drill between whom, such as peers: { role: etcd }']);
+    assert.deepEqual((await one.plan({ select, loss: '20%' })).objections, ['here: it has no default route: name the peers in the drill, such as peers: { role: etcd }']);
     assert.deepEqual((await one.plan({ select, loss: '20%', peers: { names: ['there'] } })).objections, []);
   });
 
@@ -94,7 +94,7 @@ describe('network-slow', function () {
       assert.ok(!connects(0.5) && connects(10));
       await one.undo(plan);
     } else {
-      assert.deepEqual(plan.objections, ['here: this kernel has no netem, which delay, jitter and duplicates take; loss and bandwidth work without it']);
+      assert.deepEqual(plan.objections, ['here: this kernel has no netem, which delay, jitter and duplicates need; loss and bandwidth work without it']);
       await assert.rejects(one.inject(plan), /^Error: here: Error: Specified qdisc kind is unknown\.$/, 'and nothing else is wrong with the command');
     }
     assert.ok(isAsBefore());
@@ -113,6 +113,6 @@ describe('network-slow', function () {
   it('refuses to replace a queueing discipline that somebody has chosen', async () => {
     assert.ok(machines.can('here', 'tc qdisc add dev eth0 root handle 1: tbf rate 1gbit burst 100k latency 50ms'));
     const plan = await machines.underTest(networkSlow).plan({ select: { names: ['here'] }, loss: '10%' });
-    assert.match(plan.objections.join(), /^here: eth0 has a queueing discipline of its own, tbf 1:, which would be lost; remove it first, with: tc qdisc del dev eth0 root$/);
+    assert.match(plan.objections.join(), /^here: eth0 has a custom qdisc, tbf 1:, which would be lost; remove it first, with: tc qdisc del dev eth0 root$/);
   });
 });

@@ -44,7 +44,7 @@ describe('an etcd of three plain processes', function () {
     const ended = await start('run', 'etcd-leader-paused', '--yes', '--set', 'continues-after=3s').ended;
     // A machine that stood still lets a drill tell nothing: that is no wrong verdict.
     assert.ok([0, 4].includes(ended.code), ended.stdout);
-    assert.match(ended.stdout, /fault pause: undone: .*etcd continues/);
+    assert.match(ended.stdout, /fault pause: undone: .*etcd resumed/);
   });
 
   const leaving: [string, (terminal: OnTerminal) => void | Promise<unknown>][] = [
@@ -78,7 +78,7 @@ describe('an etcd of three plain processes', function () {
       assert.deepEqual(await planned(0, 'select: { names: [m1] }'), { names: ['etcd m1 on 127.0.0.1'], taken: 1, refusals: '' });
       assert.deepEqual(await planned(0, `process: { port: ${portOf(etcd.endpoints[2])} }`), { names: ['etcd m2 on 127.0.0.1'], taken: 1, refusals: '' });
       assert.deepEqual(await planned(0, `process: { port: ${portOf(beside.endpoints[0])} }`), { names: ['etcd on 127.0.0.1'], taken: 0, refusals: '' });
-      assert.match((await planned(3, 'process: { name: etcd }')).refusals, /these processes are 3 members of etcd \(m0, m1, m2\)/);
+      assert.match((await planned(3, 'process: { name: etcd }')).refusals, /these processes are 3 etcd members \(m0, m1, m2\)/);
     } finally {
       await beside.close();
     }
@@ -123,7 +123,7 @@ describe('an etcd of three plain processes', function () {
     process.kill(Number(pid), 'SIGCONT');
     const { code, stdout } = await running.ended;
     assert.equal(code, 4, stdout);
-    assert.match(stdout, /INCONCLUSIVE Fault pause was ended by somebody else after at most [\d.]+ s of 15 s: etcd \S+ on \S+: process \d+ runs/);
+    assert.match(stdout, /INCONCLUSIVE Fault pause was ended by somebody else after at most [\d.]+ s of 15 s: etcd \S+ on \S+: process \d+ is running/);
   });
 
   it('continues by itself when firedrill is killed, and has no watchdog', async () => {

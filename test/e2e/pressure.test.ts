@@ -33,7 +33,7 @@ if (hasOwnKernel) {
       const fault = faultHere(cpuPressure, machine.machines);
       const plan = await fault.plan({ take: '30%', for: 600_000 });
       await fault.inject(plan);
-      assert.equal(await seen(fault, plan), 'peer-1: 1 busy processes are there');
+      assert.equal(await seen(fault, plan), 'peer-1: 1 of 1 busy loops are running');
       assert.equal(await machine.sh('cat /sys/fs/cgroup/firedrill*/cpu.max'), '30000 100000');
       await machine.sh('kill -KILL $(cat /sys/fs/cgroup/firedrill*/cgroup.procs)');
       assert.equal((await fault.observe(plan))[0]!.inForce, false, 'somebody else has ended them');
@@ -46,7 +46,7 @@ if (hasOwnKernel) {
       const fault = faultHere(memoryPressure, machine.machines);
       const plan = await fault.plan({ take: '20%', for: 600_000 });
       await fault.inject(plan);
-      assert.match(await seen(fault, plan), /^peer-1: \d+ MB are taken$/);
+      assert.match(await seen(fault, plan), /^peer-1: \d+ MB are allocated$/);
       assert.equal(await machine.sh('cat /proc/$(pidof dd)/oom_score_adj'), '1000');
       await fault.undo(plan);
       assert.equal(await groups(), before);
@@ -60,7 +60,7 @@ if (hasOwnKernel) {
         const plan = await fault.plan({ process: { unit }, for: 600_000 });
         assert.deepEqual(plan.objections, []);
         await fault.inject(plan);
-        assert.match(await seen(fault, plan), /: it was held back \d+ times$/);
+        assert.match(await seen(fault, plan), /: it was throttled \d+ times$/);
         await fault.undo(plan);
         assert.match(await machine.sh(`cat /sys/fs/cgroup/system.slice/${unit}/${limit} 2>/dev/null || echo max`), /^max/);
         assert.equal(await groups(), before);

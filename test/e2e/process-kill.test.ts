@@ -36,14 +36,14 @@ describe('process-kill', () => {
     const fault = faultHere(processKill);
     const plan = await fault.plan({ process: { port } });
     assert.deepEqual(plan.objections, []);
-    assert.match(plan.says, /^kill shop on peer-1 \(SIGKILL, not undone: runsv starts it again\)$/);
-    assert.match((await fault.observe(plan))[0]!.says, /^shop on peer-1 still runs \(shop, \d+\)$/);
+    assert.match(plan.says, /^kill shop on peer-1 \(SIGKILL, not undone: runsv restarts it\)$/);
+    assert.match((await fault.observe(plan))[0]!.says, /^shop on peer-1 is still running \(shop, \d+\)$/);
     assert.deepEqual(await fault.missing(plan), []);
 
     const again = nextPort();
     await fault.inject(plan);
     await again;
-    assert.deepEqual(await fault.observe(plan), [{ id: `i-1/:${port}`, took: true, says: 'shop on peer-1 has ended' }]);
+    assert.deepEqual(await fault.observe(plan), [{ id: `i-1/:${port}`, took: true, says: 'shop on peer-1 has exited' }]);
     // What was started in its place has another port.
     assert.deepEqual(await fault.missing(plan), [`nothing listens on port ${port} of peer-1`]);
 
@@ -54,10 +54,10 @@ describe('process-kill', () => {
   it('refuses where nobody is known to start it again, unless the drill knows who does', async () => {
     const port = await start(process.execPath, '-e', listens);
     const fault = faultHere(processKill);
-    assert.match((await fault.plan({ process: { port } })).objections.join(), /^peer-1: nobody is known to start shop \(\d+\) again; if somebody does, say who with restartedBy$/);
+    assert.match((await fault.plan({ process: { port } })).objections.join(), /^peer-1: found nothing that would restart shop \(\d+\); if something does, name it with restartedBy$/);
     const { objections, says } = await fault.plan({ process: { port }, restartedBy: 'our loop' });
     assert.deepEqual(objections, []);
-    assert.match(says, /our loop starts it again/);
+    assert.match(says, /our loop restarts it/);
   });
 
   it('refuses to kill what firedrill itself needs there', async () => {
@@ -79,13 +79,13 @@ if (hasOwnKernel) {
       const fault = faultHere(processKill, machine.machines);
       const plan = await fault.plan({ process: { unit: 'shop.service' } });
       assert.deepEqual(plan.objections, []);
-      assert.match(plan.says, /shop\.service starts it again/);
+      assert.match(plan.says, /shop\.service restarts it/);
       await fault.inject(plan);
-      assert.deepEqual(await fault.observe(plan), [{ id: 'i-1/shop.service', took: true, says: 'sleep on peer-1 has ended' }]);
+      assert.deepEqual(await fault.observe(plan), [{ id: 'i-1/shop.service', took: true, says: 'sleep on peer-1 has exited' }]);
       await machine.sh('until [ "$(systemctl show --property=NRestarts --value shop)" = 1 ]; do sleep 0.1; done');
 
       const once = await fault.plan({ process: { unit: 'once.service' } });
-      assert.match(once.objections.join(), /nobody is known to start sleep \(\d+\) again/);
+      assert.match(once.objections.join(), /found nothing that would restart sleep \(\d+\)/);
     });
   });
 }

@@ -50,7 +50,7 @@ describe('probe prometheus, against a real Prometheus', () => {
     await until(ask, ({ value }) => value === 'good');
     queued = 12;
     const bad = await until(ask, ({ value }) => value === 'bad');
-    assert.deepEqual(bad, { value: 'bad', why: '1 of 2 not so', detail: { value: 12, labels: `shop_queued{instance="127.0.0.1:${shop.port}",job="scraped",queue="a"}` } });
+    assert.deepEqual(bad, { value: 'bad', why: '1 of 2 values are not < 10', detail: { value: 12, labels: `shop_queued{instance="127.0.0.1:${shop.port}",job="scraped",queue="a"}` } });
     queued = 3;
     await until(ask, ({ value }) => value === 'good');
   });
@@ -63,7 +63,7 @@ describe('probe prometheus, against a real Prometheus', () => {
 
   it('is unknown without data, and where a value is no number', async () => {
     assert.deepEqual(await (await open({ query: 'nobody_counts_this', is: '< 10' }))(), { value: 'unknown', why: 'no data' });
-    assert.deepEqual(await (await open({ query: 'vector(0) / vector(0)', is: '< 10' }))(), { value: 'unknown', why: 'no number' });
+    assert.deepEqual(await (await open({ query: 'vector(0) / vector(0)', is: '< 10' }))(), { value: 'unknown', why: 'not a number' });
   });
 
   it('takes no sample that is older than the query says', async () => {
@@ -90,6 +90,6 @@ describe('probe prometheus, against a real Prometheus', () => {
     await server.kill();
     const { value, why } = await ask();
     assert.equal(value, 'unknown');
-    assert.match(why!, /^Prometheus can't be asked: /);
+    assert.match(why!, /^Prometheus can't be queried: /);
   });
 });

@@ -6,7 +6,7 @@ import { hasOwnKernel, startOwnMachine, type OwnMachine } from './own-kernel.ts'
 describe('service-stop', () => {
   it('refuses where no systemd runs', async () => {
     const { objections } = await faultHere(serviceStop).plan({ process: { name: 'mocha' } });
-    assert.match(objections.join(), /^peer-1: no process is mocha,peer-1: no systemd runs there; use process-pause or process-kill$/);
+    assert.match(objections.join(), /^peer-1: cannot find mocha,peer-1: systemd is not running there; use process-pause or process-kill$/);
   });
 });
 
@@ -39,7 +39,7 @@ if (hasOwnKernel) {
       await machine.sh('systemctl start db');
       assert.equal((await fault.observe(plan))[0]!.inForce, false, 'somebody else has started it');
 
-      assert.match(await fault.undo(plan), /db\.service .*runs again/);
+      assert.match(await fault.undo(plan), /db\.service .*is running again/);
       assert.equal(await states(), 'active active active active');
     });
   });

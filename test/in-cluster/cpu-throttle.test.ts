@@ -37,7 +37,7 @@ describe('cpu-throttle, in the lab', function () {
     if ((await unenforced()) !== '') {
       const { code, stdout, stderr } = await running.ended;
       assert.equal(code, 5, `${stdout}\n${stderr}`);
-      assert.match(`${stdout}\n${stderr}`, /its kubelet says Infeasible: limits of containers are not enforced on this node/);
+      assert.match(`${stdout}\n${stderr}`, /its kubelet reports Infeasible: limits of containers are not enforced on this node/);
       return;
     }
     const group = groupOf(cluster.lab, before.metadata.uid);
@@ -54,7 +54,7 @@ describe('cpu-throttle, in the lab', function () {
     assert.deepEqual(after.spec.containers, before.spec.containers);
     assert.deepEqual([after.metadata.name, after.metadata.annotations, after.status.qosClass], [before.metadata.name, before.metadata.annotations, before.status.qosClass]);
     assert.equal(after.status.containerStatuses[0]!.restartCount, 0);
-    assert.match(cluster.runs.report().faults[0]!.undone!.said ?? '', /has its CPU limit of 500m again/);
+    assert.match(cluster.runs.report().faults[0]!.undone!.said ?? '', /restored the CPU limit of \S+ to 500m/);
   });
 });
 

@@ -59,7 +59,7 @@ describe('faults of Kubernetes, in the lab', () => {
     await running.says(/fault stop: injected/);
     await running.says(/pod not ready/);
     await held(running);
-    assert.match(said(), /CONT|goes on|go on/);
+    assert.match(said(), /resumed /);
     assert.match(seen().map(({ took, says }) => `${took} ${says}`).join(), /^true perl \(\d+\) of web-\S+ is stopped$/);
     assert.deepEqual(await shop(), before);
   });
@@ -79,7 +79,7 @@ describe('faults of Kubernetes, in the lab', () => {
     await held(running);
     assert.equal(await answers(), true, 'let in again');
     assert.match(said(), /deleted network policy firedrill-/);
-    assert.match(seen().map(({ took, says }) => `${took} ${says}`).join(), /^true web-\S+ reached the API server and \S+ reached web-\S+ before, and neither does any more; connections that were open may have lived on$/);
+    assert.match(seen().map(({ took, says }) => `${took} ${says}`).join(), /^true web-\S+ reached the API server and \S+ reached web-\S+ before, but neither does any more; existing connections may have survived$/);
     assert.deepEqual(await shop(), before);
   });
 
@@ -91,10 +91,10 @@ describe('faults of Kubernetes, in the lab', () => {
 
   it('container-signal ends what hears the signal, and refuses one that the first process does not hear', async () => {
     await held(run(`id: end, kind: container-signal, at: 0s, signal: TERM, ${web}, pick: 1 }`));
-    assert.match(seen().map(({ took, says }) => `${took} ${says}`).join(), /^true .*(has ended|is gone)$/);
+    assert.match(seen().map(({ took, says }) => `${took} ${says}`).join(), /^true .*(has exited|is gone)$/);
     const { code, stdout, stderr } = await run(`id: end, kind: container-signal, at: 0s, signal: QUIT, ${web}, pick: 1 }`).ended;
     assert.equal(code, 3, `${stdout}\n${stderr}`);
-    assert.match(`${stdout}\n${stderr}`, /its first process \(sh\) has no handler for QUIT, .*nothing would happen/);
+    assert.match(`${stdout}\n${stderr}`, /its PID 1 \(sh\) has no handler for QUIT, .*would ignore that signal/);
   });
 
   it('daemon-kill, rolling, takes the next daemon when the one before is back', async () => {
@@ -134,12 +134,12 @@ describe('faults of Kubernetes, in the lab', () => {
     await cluster.apply(budget);
     const notes = (): string => cluster.runs.report().notes.map(({ text }) => text).join('\n');
     await inconclusive(run(`id: evict, kind: pod-evict, at: 0s, within: 3s, ${web}, pick: 1 }`));
-    assert.match(notes(), /was not evicted: refused \d+ times, as its disruption budget asks/);
+    assert.match(notes(), /was not evicted: its disruption budget refused \d+ times/);
     await inconclusive(run('id: drain, kind: node-drain, at: 0s, within: 3s, select: { pick: 1 }'));
     assert.match(notes(), /node \S+ was not drained: /);
     await cluster.apply({ ...budget, metadata: { name: 'second', namespace: 'shop' } });
     const { code, stderr } = await run(`id: evict, kind: pod-evict, at: 0s, ${web}, pick: 1 }`).ended;
     assert.equal(code, 3, stderr);
-    assert.match(stderr, /is selected by more than one disruption budget/);
+    assert.match(stderr, /matches more than one disruption budget/);
   });
 });

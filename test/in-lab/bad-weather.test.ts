@@ -83,7 +83,7 @@ describe('drills in bad weather, and beside other people, in the lab', () => {
     await weather('api-slow', false);
     const { stdout } = await ended(5, drill);
     assert.match(stdout, /fault cut: FAILED: .*can't be reached/);
-    assert.match(stdout, /fault cut: undone: .*our network ACL is deleted/);
+    assert.match(stdout, /fault cut: undone: .*deleted our network ACL/);
     await expectAccount(lab, before);
   });
 
@@ -103,7 +103,7 @@ describe('drills in bad weather, and beside other people, in the lab', () => {
     await ended(0, drill);
     const said = Object.fromEntries(runs.report().faults.map(({ id, undone }) => [id, undone!.said]));
     assert.match(said['stop']!, /resumed HealthCheck of peer-1; resumed Launch, HealthCheck of peer-2/);
-    assert.match(said['cut']!, new RegExp(`somebody has edited the network ACL ${ours} of fault cut: .*10\\.200\\.0\\.0/16.*our network ACL is deleted`));
+    assert.match(said['cut']!, new RegExp(`someone has edited network ACL ${ours} of fault cut: .*10\\.200\\.0\\.0/16.*deleted our network ACL`));
     await expectAccount(lab, before);
   });
 

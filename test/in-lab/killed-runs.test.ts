@@ -55,7 +55,7 @@ describe('a run that is killed with SIGKILL, in the lab', () => {
     await killed(writeSmallDrill(runs, { faults: [partition] }), /fault cut: cut eu-west-1b off/, () => wait(3_500));
     await labSabotage(lab, 'api-slow', false);
     const { stdout } = await again(0, 'recover');
-    assert.match(stdout, /^undone: fault cut: .*our network ACL is deleted\nundone: probe writes: deleted .*\n$/);
+    assert.match(stdout, /^undone: fault cut: .*deleted our network ACL\nundone: probe writes: deleted .*\n$/);
     await expectAccount(lab, before);
   });
 

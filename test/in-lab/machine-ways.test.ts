@@ -34,7 +34,7 @@ describe('a fault on machines of the lab', function () {
 
   it('gets there by ssh, and is undone', async () => {
     const { stdout } = await runToVerdict(0, { lab, runs, drill: paused });
-    assert.match(stdout, /fault pause: undone: .*etcd continues/);
+    assert.match(stdout, /fault pause: undone: .*etcd resumed/);
   });
 
   it('gets there by Systems Manager, and ends by itself when firedrill is killed', async () => {
@@ -47,7 +47,7 @@ describe('a fault on machines of the lab', function () {
     await running.ended;
     // The sweep finds it as long as it is in force, and nothing once the machine has restored it.
     const { stdout } = await expectExit(0, 'recover', '--sweep', '--env', file);
-    assert.match(stdout, /etcd continues|restored by the machine itself|nothing in environment/);
+    assert.match(stdout, /etcd resumed|restored by the machine itself|nothing in environment/);
     await expectExit(0, 'health', '--env', file);
   });
 });

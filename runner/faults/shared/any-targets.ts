@@ -2,11 +2,11 @@ import type { FaultSpec } from '../../../scenarios/schema.ts';
 import type { Target } from '../../core/index.ts';
 import { clusterOf, machinesIn, matchMachines, matchPods, pickFrom, podTarget, requireOnCluster, requireTargets, selectsPods, targetOf, type PlanContext } from '../../kinds/index.ts';
 
-/** The keys of `select` by which machines are meant, or pods. */
+/** The keys of `select` that choose machines or pods. */
 export const anySelects = ['role', 'zone', 'notZone', 'tags', 'names', 'leader', 'follower', 'namespace', 'labels', 'owner', 'node', 'pick'] as const;
 
 /**
- * What a selection means: pods where it says so, else machines.
+ * Resolves a selection: to pods if it uses pod keys, otherwise to machines.
  *
  * @throws ExpectedError when it matches nothing
  */

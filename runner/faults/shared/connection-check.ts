@@ -6,26 +6,26 @@ import { isGone, KubernetesFailure, resources, type KubernetesClient, type Machi
 import { machineRef } from './machine-change.ts';
 import type { PolicyType } from './network-policies.ts';
 
-/** A connection that works while nothing is cut: from a container to an address, or to the API server where none is named. */
+/** A connection that works before the cut: from a container to an address, or to the API server if none is given. */
 const checkSchema = z.object({
   namespace: z.string(),
   pod: z.string(),
   container: z.string(),
   to: z.object({ host: z.string(), port: z.number() }).optional(),
-  /** Where the image has nothing to connect with: the pod's uid, and the machine of its node, whose programs do it in the pod's network. */
+  /** For images with no tool to connect with: the pod's uid and its node's machine, whose tools run in the pod's network namespace. */
   onNode: z.object({ uid: z.string(), machine: machineRef }).optional(),
 });
 export type ConnectionCheck = z.output<typeof checkSchema>;
-/** By the uid of the pod that they tell of: one for each way that can be seen. */
+/** By pod uid: one check for each direction that can be verified. */
 export const checksSchema = z.record(z.string(), z.array(checkSchema));
 
-/** How many other pods are tried as the far end: images differ in what they have. */
+/** How many other pods to try as the client: images differ in which tools they have. */
 const mostNeighbours = 6;
 const noTool = 127;
 
 /**
- * With whatever the image has. The address stands in the pod's environment where none is given. Some kinds of nc stay for as long as the
- * other end does, once they are connected: those that have to be ended were.
+ * Uses whatever tool the image has. Without an address, it uses the API server's from the pod's environment. Some versions of nc stay
+ * connected as long as the other end does, so being killed by the timeout counts as success.
  */
 const script = `h=\${1:-$KUBERNETES_SERVICE_HOST} p=\${2:-$KUBERNETES_SERVICE_PORT}
 has() { command -v "$1" > /dev/null 2>&1; }
@@ -38,13 +38,13 @@ elif has curl; then curl -sk -m 2 -o /dev/null "http://$h:$p/"
 else exit ${noTool}
 fi`;
 
-/** Whether the connection can be made; a text says why that can't be told. */
+/** Whether the connection works; a string explains why that can't be checked. */
 export async function connects(client: KubernetesClient, { to, ...from }: Omit<ConnectionCheck, 'onNode'>, signal?: AbortSignal): Promise<boolean | string> {
   const address = to ? [to.host, String(to.port)] : [];
   try {
     const { exitCode, output } = await client.exec({ ...from, command: ['/bin/sh', '-c', script, 'sh', ...address], isLook: true }, { signal });
     if (exitCode === undefined || exitCode === 126 || exitCode === noTool) return `${from.pod} has no shell with nc, bash or curl`;
-    if (exitCode !== 0 && output.includes('usage')) return `the nc of ${from.pod} is another one`;
+    if (exitCode !== 0 && output.includes('usage')) return `${from.pod} has an incompatible version of nc`;
     return exitCode === 0;
   } catch (error) {
     signal?.throwIfAborted();
@@ -54,10 +54,7 @@ export async function connects(client: KubernetesClient, { to, ...from }: Omit<C
   }
 }
 
-/**
- * For the root of a node: a process of the pod is found by its control group. Of what the pod's environment says of the API server only a
- * name or an address is taken, and that never as code.
- */
+/** Runs as root on a node, and finds a process of the pod by its cgroup. Only a host name or address is accepted from the pod's environment, and it is never run as code. */
 export function scriptOnNode(uid: string, to: ConnectionCheck['to']): string {
   return `for groups in $(grep -l -e ${quoted(uid)} -e ${quoted(uid.replaceAll('-', '_'))} /proc/[0-9]*/cgroup 2> /dev/null); do
   process=\${groups%/cgroup}
@@ -67,7 +64,7 @@ export function scriptOnNode(uid: string, to: ConnectionCheck['to']): string {
   nsenter -t "\${process#/proc/}" -n timeout 5 bash -c 'echo begun; exec 3<> "/dev/tcp/$0/$1"' "$h" "$p"
   exit
 done
-echo 'no process of the pod is there'
+echo 'the pod has no processes'
 exit 1`;
 }
 
@@ -87,10 +84,10 @@ async function canConnect({ onNode, ...check }: ConnectionCheck, world: World, s
 }
 
 /**
- * Finds a connection that works now and has to fail once a pod is cut off: from itself to the API server or, for the way in, from another
- * pod to its first port. Who has nothing to connect with is helped by its node, where there is a way onto that.
+ * Finds a connection that works now and must fail once the pod is cut off: from the pod to the API server or, for ingress, from another pod to
+ * its first port. If a pod has no tool to connect with, its node is used, provided that it can be reached.
  *
- * @returns a text where there is none: why
+ * @returns the reason, as a string, if there is none
  */
 export async function findCheck(pod: Pod, way: PolicyType, { others, inventory, world }: { readonly others: readonly Pod[]; readonly inventory: Inventory; readonly world: World }): Promise<ConnectionCheck | string> {
   const to = way === 'Ingress' ? await firstPort(pod, await world.kubernetes()) : undefined;
@@ -99,7 +96,7 @@ export async function findCheck(pod: Pod, way: PolicyType, { others, inventory, 
   const whys = new Set<string>();
   const works = async (check: ConnectionCheck): Promise<boolean> => {
     const answer = await canConnect(check, world);
-    if (answer !== true) whys.add(answer === false ? `${check.pod} can't reach ${to ? pod.name : 'the API server'} as it is` : answer);
+    if (answer !== true) whys.add(answer === false ? `${check.pod} can't reach ${to ? pod.name : 'the API server'} even before the fault` : answer);
     return answer === true;
   };
   for (const from of to ? others.slice(0, mostNeighbours) : [pod]) {
@@ -113,27 +110,27 @@ export async function findCheck(pod: Pod, way: PolicyType, { others, inventory, 
   return [...whys].slice(-2).join('; ') || `there is no other pod that could try to reach ${pod.name}`;
 }
 
-/** Where a pod takes connections; a text where it doesn't say. */
+/** The address that a pod listens on, or the reason why it is unknown. */
 async function firstPort({ namespace, name, address }: Pod, client: KubernetesClient): Promise<ConnectionCheck['to'] | string> {
   const live = await client.find<V1Pod>({ resource: resources.pods, namespace, name });
   const port = live?.spec?.containers.flatMap(portsOf)[0];
-  return port === undefined || address === undefined ? `${name} names no port that could be tried` : { host: address, port };
+  return port === undefined || address === undefined ? `${name} declares no port to connect to` : { host: address, port };
 }
 
-/** Those that are declared, which is left to whoever writes it, and those that the kubelet asks. */
+/** The declared ports, which are optional, and those that the kubelet probes. */
 function portsOf({ ports = [], readinessProbe, livenessProbe }: V1Container): number[] {
   const asked = [readinessProbe, livenessProbe].flatMap((probe) => [probe?.httpGet?.port, probe?.tcpSocket?.port, probe?.grpc?.port]);
   return [...ports.flatMap(({ protocol = 'TCP', containerPort }) => (protocol === 'TCP' ? [containerPort] : [])), ...asked.filter((port) => typeof port === 'number')];
 }
 
-/** The machine of its node, where there is a way onto it. */
+/** The machine of the pod's node, if it can be reached. */
 function machineOf(pod: Pod, { kubernetes, machines = [] }: Inventory): MachineRef | undefined {
   const node = kubernetes?.nodes.find(({ name }) => name === pod.node);
   const found = node && machines.find(({ id, name, address }) => id === node.instanceId || name === node.name || (address !== undefined && address === node.address));
   return found && { id: found.id, name: found.name, ...(found.address === undefined ? {} : { address: found.address }) };
 }
 
-/** Pods that stay as they are: those of the same namespace first, and one of each workload before its others, which have the same image. */
+/** Unaffected pods: the same namespace first, and one pod of each workload before the rest, which have the same image. */
 export function neighboursOf(picked: readonly Pod[], { kubernetes }: Inventory): Pod[] {
   const namespaces = new Set(picked.map(({ namespace }) => namespace));
   const isFar = ({ namespace }: Pod): number => (namespaces.has(namespace) ? 0 : 1);
@@ -143,10 +140,10 @@ export function neighboursOf(picked: readonly Pod[], { kubernetes }: Inventory):
 }
 
 /**
- * Whether connections that worked fail now: twice, as one may be lost to a busy machine. Of those that are open it tells nothing:
- * Kubernetes leaves it to the network plugin whether a new policy ends them.
+ * Whether connections that worked now fail. Tried twice, as a busy machine may lose one. Says nothing about open connections: Kubernetes
+ * leaves it to the network plugin whether a new policy ends them.
  *
- * @param types the ways that are cut
+ * @param types the directions that are cut
  */
 export async function seenCut(checks: readonly ConnectionCheck[], name: string, types: readonly string[], { world, signal }: ObserveContext): Promise<Omit<Sighting, 'id'>> {
   const looks = await Promise.all(
@@ -160,6 +157,6 @@ export async function seenCut(checks: readonly ConnectionCheck[], name: string, 
   if (open.length > 0) return { took: false, says: `${open.join(' and ')} as before: does the network plugin enforce policies?` };
   if (cut.length === 0) return { took: false, inForce: true, says: looks.flatMap(({ answer }) => (typeof answer === 'string' ? [answer] : [])).join('; ') };
   const unseen = types.filter((type) => !looks.some(({ check, answer }) => answer === false && (check.to ? 'Ingress' : 'Egress') === type));
-  const doubt = unseen.map((type) => `; whether ${type === 'Ingress' ? `others still reach ${name}` : `${name} still reaches others`} could not be seen`).join('');
-  return { took: true, partly: true, says: `${cut.join(' and ')} before, and ${cut.length > 1 ? 'neither does' : 'does not'} any more${doubt}; connections that were open may have lived on` };
+  const doubt = unseen.map((type) => `; whether ${type === 'Ingress' ? `others still reach ${name}` : `${name} still reaches others`} could not be checked`).join('');
+  return { took: true, partly: true, says: `${cut.join(' and ')} before, but ${cut.length > 1 ? 'neither does' : 'does not'} any more${doubt}; existing connections may have survived` };
 }

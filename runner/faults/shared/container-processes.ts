@@ -18,23 +18,23 @@ export interface ContainerProcess {
   readonly name: string;
   /** As in /proc: `S` sleeps, `R` runs, `T` is stopped. */
   readonly state: string;
-  /** When it was started, in the kernel's count: its number may be another's later. */
+  /** The start time in kernel ticks, since PIDs are reused. */
   readonly started: string;
 }
 
-/** What a look into a container found: its processes, or why it can't be sent anything. */
+/** The result of inspecting a container: its processes, or why they can't be signalled. */
 export type Look =
   | {
       readonly processes: readonly ContainerProcess[];
       /**
-       * The signals that reach the first process, a bit each: those that it has handlers for, and those that it holds back to
-       * fetch them itself, as tini does. Undefined where the kernel doesn't tell.
+       * A bit mask of the signals that reach PID 1: those it has handlers for, and those it blocks in order to wait for them, as tini does.
+       * Undefined if the kernel doesn't report it.
        */
       readonly heard: bigint | undefined;
     }
   | { readonly refused: string };
 
-/** Only words that the shell itself has: images have few programs. Changes nothing, as signal 0 only asks. */
+/** Uses shell builtins only, as images have few programs. Changes nothing: signal 0 only checks. */
 const lookScript = [
   'kill -0 1 || exit 3',
   'for d in /proc/[0-9]*; do { read -r line < "$d/stat"; } 2>/dev/null && echo "$line"; done',
@@ -42,13 +42,13 @@ const lookScript = [
   'echo "self $$"',
 ].join('; ');
 
-/** Does something with each process `$p` of the shell's own container, where the pod's others are seen too: those have other mounts. */
+/** Runs `work` for each process `$p` of this container. The pod's other containers are visible too, but have different mount namespaces. */
 const each = (work: string): string => `for d in /proc/[0-9]*; do p=\${d#/proc/}; if [ "$p" != $$ ] && [ "$d/ns/mnt" -ef /proc/self/ns/mnt ]; then ${work}; fi; done`;
 
-/** The same look where the pod's containers share their processes. */
+/** The same inspection for pods whose containers share a process namespace. */
 const sharedLookScript = [each('kill -0 "$p" || exit 3; { read -r line < "$d/stat"; } 2>/dev/null && echo "$line"'), 'echo "self $$"'].join('; ');
 
-/** Runs a shell in a container that looks at its processes. */
+/** Runs a shell in a container to list its processes. */
 export async function lookInto(client: KubernetesClient, { namespace, pod, container, isShared }: ContainerRef, signal?: AbortSignal): Promise<Look> {
   const ran = await client.exec({ namespace, pod, container, command: ['/bin/sh', '-c', isShared ? sharedLookScript : lookScript], isLook: true }, { signal }).catch((error: unknown) => {
     if (isNotStarted(error)) return { refused: error.message };
@@ -57,12 +57,12 @@ export async function lookInto(client: KubernetesClient, { namespace, pod, conta
   if ('refused' in ran) return ran;
   const { exitCode, output } = ran;
   if (exitCode === undefined || exitCode === 126 || exitCode === 127) {
-    return { refused: `the image has no /bin/sh that could send a signal (${output.slice(0, 160)}): it needs one whose shell knows kill, as busybox has` };
+    return { refused: `the image has no /bin/sh to send a signal with (${output.slice(0, 160)}): it needs a shell with a kill builtin, such as busybox` };
   }
-  if (exitCode === 3) return { refused: `the shell may not send signals to ${isShared ? 'all processes of its container' : 'the first process'} (${output.slice(0, 160)}): it needs the same user, or root` };
+  if (exitCode === 3) return { refused: `the shell may not send signals to ${isShared ? 'all processes of its container' : 'PID 1'} (${output.slice(0, 160)}): it needs the same user, or root` };
   const self = Number(/^self (\d+)$/m.exec(output)?.[1]);
   const processes = [...output.matchAll(/^(\d+) \((.*)\) ([A-Za-z]) (.*)$/gm)]
-    // The 22nd field of all.
+    // Field 22 of the whole line.
     .map(([, pid, name, state, rest]) => ({ pid: Number(pid), name: name!, state: state!, started: rest!.split(' ')[18] ?? '' }))
     .filter(({ pid }) => pid !== self);
   if (exitCode !== 0 || processes.length === 0) return { refused: `the processes could not be checked (exit code ${exitCode}: ${output.slice(0, 160)})` };
@@ -71,34 +71,33 @@ export async function lookInto(client: KubernetesClient, { namespace, pod, conta
 }
 
 /**
- * Why this signal would do nothing. The kernel shields the first process of a process namespace from signals that come from
- * within and that it has no handler for. STOP and KILL can have none, so those go to all the others, as a container has that
- * starts under an init.
+ * Why this signal would have no effect. The kernel protects PID 1 of a namespace from signals that are sent from inside it and have no
+ * handler. STOP and KILL can't have one, so they go to all other processes, which exist if the container runs under an init.
  */
 export function shielded(name: SignalName, { processes, heard }: Extract<Look, { processes: unknown }>, isShared = false): string | undefined {
-  if (isShared) return isShieldedFrom(name) ? undefined : `its containers share their processes, of which none is the first of its own container: only STOP and KILL can be sent, which go to all of one container`;
+  if (isShared) return isShieldedFrom(name) ? undefined : `its containers share a process namespace, so none of them has its own PID 1: only STOP and KILL can be sent, and they go to every process of the container`;
   const first = processes.find(({ pid }) => pid === 1)?.name ?? 'unknown';
   if (isShieldedFrom(name)) {
     if (processes.some(({ pid }) => pid !== 1)) return undefined;
-    return `its only process is the first (${first}), which the kernel shields from ${name} sent from within the container: start it under an init such as tini, let the pod's containers share their processes (shareProcessNamespace), or send a signal that it handles`;
+    return `its only process is PID 1 (${first}), which the kernel protects from ${name} sent from inside the container: run it under an init such as tini, set shareProcessNamespace on the pod, or send a signal that it handles`;
   }
   if (heard === undefined || (heard >> BigInt(constants.signals[`SIG${name}`] - 1)) & 1n) return undefined;
-  return `its first process (${first}) has no handler for ${name}, and the kernel lets no other signal through to it from within the container: nothing would happen; start it under an init such as tini, or use pod-kill`;
+  return `its PID 1 (${first}) has no handler for ${name}, so the kernel would ignore that signal from inside the container; run it under an init such as tini, or use pod-kill`;
 }
 
 function isShieldedFrom(name: SignalName): boolean {
   return name === 'STOP' || name === 'KILL';
 }
 
-/** Those that get it: the first process, or all others where the first is shielded. */
+/** The processes that get the signal: PID 1, or all others if PID 1 is protected from it. */
 export function meantBy(name: SignalName, processes: readonly ContainerProcess[]): ContainerProcess[] {
   return processes.filter(({ pid }) => (pid === 1) !== isShieldedFrom(name));
 }
 
-/** The command that sends it. One that has just ended is no failure. */
+/** The command that sends the signal. A process that has just exited is not a failure. */
 export function sending(name: SignalName, isShared = false): string[] {
   return ['/bin/sh', '-c', isShared ? `sent=1; ${each(`kill -${name} "$p" && sent=0`)}; exit $sent` : `kill -${name} ${isShieldedFrom(name) ? '-1' : '1'}`];
 }
 
-/** Everything that was stopped goes on. */
+/** Resumes all stopped processes. */
 export const goOn = (isShared = false): string[] => ['/bin/sh', '-c', isShared ? each('kill -CONT "$p"') : 'kill -CONT -1; kill -CONT 1'];

@@ -3,26 +3,26 @@ import { isConflict, isGone, resources, type CpuAmounts, type KubernetesClient, 
 import { patiently } from '../../recovery/index.ts';
 import { containerOf, isSameCpu, limitInForce, resizeObstacle } from './container-cpu.ts';
 
-/** One container of one very pod. */
+/** One container of one specific pod. */
 export interface ContainerRef extends PodRef {
   readonly container: string;
 }
 
-/** What was asked of a kubelet. */
+/** A resize that was requested from a kubelet. */
 export interface Resize extends ContainerRef {
   readonly limit: string;
-  /** Of the pod since then. */
+  /** The pod's generation after the request. */
   readonly generation: number | undefined;
 }
 
-/** `other` is the limit that somebody else has set meanwhile. */
+/** `other` is a limit that someone else has set in the meantime. */
 export type Resized = { readonly resized: Resize } | { readonly gone: true } | { readonly other: string };
 
 const again = { everyMs: 300 };
 
 /**
- * Changes a container's CPU where it is still what it is taken for, or was changed already. Each try names the version that
- * it has looked at: no change in between is overwritten, and a try that was given up on takes no effect later.
+ * Changes a container's CPU if it still has the expected value, or already has the new one. Each attempt is conditional on the resource
+ * version it read, so it never overwrites a concurrent change, and an abandoned attempt can't take effect later.
  *
  * @throws KubernetesFailure for what the API refuses; the signal's reason
  */
@@ -48,9 +48,9 @@ export async function resizeFrom(client: KubernetesClient, ref: ContainerRef, fr
 }
 
 /**
- * Waits until the pod's kubelet says that the limit is in force. A pod that is gone meanwhile, or over, needs none.
+ * Waits until the kubelet reports the limit as applied, or the pod is gone or finished.
  *
- * @throws Error when the kubelet says that it can't be, or nothing within `forMs`; the signal's reason
+ * @throws Error when the kubelet reports it as infeasible, or reports nothing within `forMs`; the signal's reason
  */
 export async function untilInForce(client: KubernetesClient, { limit, generation, ...ref }: Resize, forMs: number, context: FaultContext): Promise<void> {
   const { clock, signal, stopping } = context;
@@ -59,7 +59,7 @@ export async function untilInForce(client: KubernetesClient, { limit, generation
     const pod = await read(client, ref, context);
     if (!pod || isOver(pod) || isSameCpu(limitInForce(pod, ref.container), limit)) break;
     const obstacle = resizeObstacle(pod, generation);
-    const waits = `${ref.name}: the CPU limit of ${limit} for ${ref.container} is not in force: ${obstacle?.text ?? 'its kubelet says nothing of it'}`;
+    const waits = `${ref.name}: the CPU limit of ${limit} for ${ref.container} has not been applied: ${obstacle?.text ?? 'its kubelet has not reported on it'}`;
     if (obstacle?.final || clock.now() >= untilMs) throw new Error(waits);
     stopping?.throwIfAborted();
     context.awaits?.(waits);
@@ -70,7 +70,7 @@ export async function untilInForce(client: KubernetesClient, { limit, generation
 
 const isOver = ({ status }: V1Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
-/** This very pod; undefined when it is gone or another has its name. */
+/** This exact pod; undefined if it is gone or was replaced by one with the same name. */
 async function read(client: KubernetesClient, { namespace, name, uid }: PodRef, context: FaultContext): Promise<V1Pod | undefined> {
   const pod = await patiently(context, () => client.find<V1Pod>({ resource: resources.pods, namespace, name }, { signal: context.signal }));
   return pod?.metadata?.uid === uid ? pod : undefined;

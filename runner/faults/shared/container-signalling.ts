@@ -8,13 +8,13 @@ import { containerId, seenSignal, unseenSignal, type ContainerBefore } from './c
 import { podNames } from './pod-killing.ts';
 import { goneWithinMs } from './pod-sightings.ts';
 
-/** On each pod, before the signal is sent. */
+/** Stored on each pod before the signal is sent. */
 const left = z.strictObject({ container: z.string(), isShared: z.boolean().optional() });
 const hit = left.extend({ namespace: z.string(), name: z.string(), uid: z.string() });
 const record = z.strictObject({ fault: z.string(), lastsMs: z.number(), pods: z.array(hit) });
 const settings = z.object({ signal: z.enum(signalNames), pods: z.array(hit) });
 
-/** What is asked of it: a fault's own id and length, and the signal. */
+/** The fault's id and duration, and the signal to send. */
 interface Signalling {
   readonly id: string;
   readonly for?: number | undefined;
@@ -25,7 +25,7 @@ interface Signalling {
 /**
  * Plans to send a signal to a container of each of these pods. STOP is undone by CONT.
  *
- * @param where said after the pods' names
+ * @param where text to append to the pod names
  */
 export async function planSignals(picked: readonly Pod[], { id, for: lastsMs = 0, signal, container }: Signalling, world: World, where = ''): Promise<FaultPlan> {
   const looks = await Promise.all(picked.map((pod) => look(pod, container ?? pod.containers[0] ?? '', signal, world)));
@@ -36,9 +36,9 @@ export async function planSignals(picked: readonly Pod[], { id, for: lastsMs = 0
   const stops = signal === 'STOP';
   const unobservable = unseenSignal(signal);
   return {
-    // The first container is the one that answers for its pod.
+    // The first container is taken to be the one that serves the pod's traffic.
     targets: picked.map((pod) => ({ ...podTarget(pod), survives: true as const, ...(stops && (container ?? pod.containers[0]) === pod.containers[0] && { silenced: true as const }) })),
-    says: `send ${signal} to ${podNames(picked)}${where} through exec (${stops ? 'undone by CONT' : 'not undone: a container that ends is started again by its kubelet'})`,
+    says: `send ${signal} to ${podNames(picked)}${where} through exec (${stops ? 'undone by CONT' : 'not undone: the kubelet restarts a container that exits'})`,
     undo: stops ? { fault: id, lastsMs, pods } : null,
     settings: { signal, pods },
     before: Object.fromEntries(looks.flatMap((one, index) => ('before' in one ? [[picked[index]!.uid, one.before]] : []))),
@@ -47,7 +47,7 @@ export async function planSignals(picked: readonly Pod[], { id, for: lastsMs = 0
   };
 }
 
-/** What the faults have in common that send signals. */
+/** Shared by the faults that send signals. */
 export const signalling = {
   permissions: {
     iam: [],
@@ -93,7 +93,7 @@ export const signalling = {
     for (const pod of pods.filter(({ uid }) => !own.some(({ ref }) => ref.uid === uid))) {
       if (await isStopped(pod, client, signal)) throw new Error(withoutMarks(`pod ${pod.name}`));
     }
-    if (own.length === 0) return 'nothing to let go on: no pod carries the annotations of this run';
+    if (own.length === 0) return 'nothing to resume: no pod has the annotations of this run';
     const said: string[] = [];
     for (const { ref, object } of own) {
       const { namespace, name: pod, container, isShared } = pods.find(({ uid }) => uid === ref.uid)!;
@@ -104,7 +104,7 @@ export const signalling = {
       if (still.length > 0) throw new Error(`${pod}: still stopped: ${still.map(({ name, pid }) => `${name} (${pid})`).join(', ')}`);
       const { uid, resourceVersion } = object.metadata!;
       await client.merge(ref, { metadata: { uid, resourceVersion, annotations: noAnnotations } }, { signal });
-      said.push(`${pod} goes on`);
+      said.push(`resumed ${pod}`);
     }
     return said.join('; ');
   },
@@ -119,7 +119,7 @@ export const signalling = {
     record.parse(undoRecord).pods.map(({ namespace, name, container, isShared }) => kubectl(environment, '-n', namespace, 'exec', name, '-c', container, '--', ...goOn(isShared))),
 } satisfies Omit<Fault, 'summary' | 'example' | 'schema' | 'selects' | 'needs' | 'plan'>;
 
-/** Whether processes of that very pod are stopped; not where it is gone, or nobody can look into it. */
+/** Whether this exact pod has stopped processes; false if it is gone or can't be inspected. */
 async function isStopped({ namespace, name, uid, container, isShared }: z.output<typeof record>['pods'][number], client: KubernetesClient, signal: AbortSignal): Promise<boolean> {
   const pod = await client.find<V1Pod>({ resource: resources.pods, namespace, name }, { signal });
   if (pod?.metadata?.uid !== uid) return false;
@@ -127,7 +127,7 @@ async function isStopped({ namespace, name, uid, container, isShared }: z.output
   return 'processes' in look && look.processes.some(({ state }) => state === 'T');
 }
 
-/** How the container is before the signal, or what speaks against it; a look into it changes nothing. */
+/** The container's state before the signal, or why it can't be sent. Changes nothing. */
 async function look({ namespace, name: pod, containers }: Pod, container: string, signal: SignalName, world: World): Promise<{ readonly before: ContainerBefore; readonly isShared: boolean } | { readonly refused: string }> {
   if (!containers.includes(container)) return { refused: `${pod} has no container ${container}; it has ${containers.join(', ')}` };
   const client = await world.kubernetes();
@@ -135,7 +135,7 @@ async function look({ namespace, name: pod, containers }: Pod, container: string
   if (!live) return { refused: `${pod} is gone` };
   const marked = alreadyAnnotated(`pod ${pod}`, live.metadata?.annotations);
   if (marked !== undefined) return { refused: marked };
-  if (live.spec?.hostPID) return { refused: `${pod} shares its processes with its node: a signal would reach them too` };
+  if (live.spec?.hostPID) return { refused: `${pod} shares its node's process namespace: a signal would reach the node's processes too` };
   const isShared = live.spec?.shareProcessNamespace === true;
   const found = await lookInto(client, { namespace, pod, container, isShared });
   if ('refused' in found) return { refused: `${pod}: ${found.refused}` };

@@ -8,7 +8,7 @@ export const daemonSelects = ['namespace', 'labels', 'owner', 'node', 'zone', 'n
 /**
  * The pods of DaemonSets that a fault selects.
  *
- * @throws ExpectedError when it names another owner than a DaemonSet, or there are none
+ * @throws ExpectedError when the owner is not a DaemonSet, or no pod matches
  */
 export function pickDaemons(spec: FaultSpec, { inventory, rng }: { readonly inventory: Inventory; readonly rng: Rng }): Pod[] {
   const select = spec.select ?? {};

@@ -4,14 +4,14 @@ import { leaderOf, matchesLeadership } from '../../kinds/index.ts';
 import { inPod, type PodMember, type World } from '../../platform/index.ts';
 
 /**
- * The members that run as pods and that a selection means, before `pick`. Kubernetes is asked only where the environment
- * names it and a member has no machine of its own.
+ * The members that run as pods and match a selection, before `pick`. Kubernetes is only queried if the environment has a cluster and some
+ * member has no machine of its own.
  */
 export async function matchPodMembers(inventory: Inventory, select: Select, world: World): Promise<{ members: PodMember[]; objections: string[] }> {
-  // One that doesn't answer is down with its machine, and Kubernetes may be down with etcd.
+  // A member that doesn't answer is down with its machine, and Kubernetes may be down with etcd.
   const homeless = inventory.etcd?.members.filter(({ instanceId, status }) => instanceId === undefined && status !== undefined) ?? [];
   const { kubernetes } = world.environment;
-  // Roles and tags are those of machines.
+  // Roles and tags only apply to machines.
   if (!kubernetes || homeless.length === 0 || select.role !== undefined || select.tags !== undefined) return { members: [], objections: [] };
   const cluster = await (await world.kubernetes()).cluster();
   const leader = leaderOf(inventory);
@@ -23,6 +23,6 @@ export async function matchPodMembers(inventory: Inventory, select: Select, worl
   const other = members.length > 0 && kubernetes.clusterUid !== undefined && kubernetes.clusterUid !== cluster.uid;
   return {
     members,
-    objections: other ? [`context ${kubernetes.context} leads to Kubernetes cluster ${cluster.uid}, the environment file names ${kubernetes.clusterUid}`] : [],
+    objections: other ? [`context ${kubernetes.context} points to Kubernetes cluster ${cluster.uid}, but the environment file expects ${kubernetes.clusterUid}`] : [],
   };
 }

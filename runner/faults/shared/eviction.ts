@@ -4,20 +4,20 @@ import { hasTwoBudgets, isConflict, isGone, KubernetesFailure, type KubernetesCl
 import { patiently } from '../../recovery/index.ts';
 import { ending, podNames, podRef } from './pod-killing.ts';
 
-/** Besides those of an inventory. */
+/** In addition to the inventory's rules. */
 export const evictionRules = [inNamespaces('', ['pods'], ['get']), inNamespaces('', ['pods/eviction'], ['create'])];
 
-/** After a refusal it is asked again, later each time, at last as seldom as `kubectl drain` does: a node may have a hundred pods. */
+/** Retries back off to the interval that `kubectl drain` uses, since a node may have a hundred pods. */
 const againAfterMs = { first: 500, most: 5_000 };
 
 /** What disruption budgets say to an eviction. */
 export interface BudgetsSay {
   readonly objections: readonly string[];
-  /** Goes on in a plan's sentence; empty where all pods may go. */
+  /** Appended to the plan's sentence; empty if all pods can be evicted. */
   readonly says: string;
 }
 
-/** Asks by dry runs which pods may be evicted. One with two budgets never is; what a budget refuses now may be allowed later, and is only told. */
+/** Finds out with dry runs which pods can be evicted. A pod with two budgets never can; any other refusal may be temporary and is only reported. */
 export async function askBudgets(pods: readonly Pod[], world: World): Promise<BudgetsSay> {
   const client = await world.kubernetes();
   const held: Pod[] = [];
@@ -30,25 +30,25 @@ export async function askBudgets(pods: readonly Pod[], world: World): Promise<Bu
       } catch (error) {
         if (!(error instanceof KubernetesFailure)) throw error;
         if (error.reason === 'DisruptionBudget') held.push(pod);
-        return hasTwoBudgets(error) ? [`${name} is selected by more than one disruption budget, and the API evicts no such pod: leave it one, or use pod-kill`] : [];
+        return hasTwoBudgets(error) ? [`${name} matches more than one disruption budget, so the API will not evict it: keep only one budget, or use pod-kill`] : [];
       }
     }),
   );
-  const keeps = `${held.length === 1 ? 'its disruption budget keeps' : 'their disruption budgets keep'} ${podNames(held)}`;
-  return { objections: refused.flat(), says: held.length === 0 ? '' : `; as it is now, ${held.length === pods.length ? 'nothing would be evicted: ' : ''}${keeps}` };
+  const keeps = `${held.length === 1 ? 'its disruption budget protects' : 'their disruption budgets protect'} ${podNames(held)}`;
+  return { objections: refused.flat(), says: held.length === 0 ? '' : `; right now, ${held.length === pods.length ? 'nothing would be evicted: ' : ''}${keeps}` };
 }
 
 export interface EvictionOptions {
   readonly graceSeconds?: number | undefined;
-  /** How long refusals are tried again; milliseconds. */
+  /** How long refused evictions are retried. */
   readonly withinMs: number;
 }
 
 /**
- * Evicts pods as `kubectl drain` does: a disruption budget that forbids it now is asked again until the time is over. A
- * refusal is an answer: it goes into the journal, and the pod counts as spared. So does one that is still refused when the run is to end.
+ * Evicts pods as `kubectl drain` does, retrying until the time is up if a disruption budget refuses. A refusal is a valid result: it is
+ * recorded in the journal and the pod counts as spared, as does a pod that is still refused when the run is stopped.
  *
- * @returns the ids of those that were evicted
+ * @returns the ids of the evicted pods
  */
 export async function evict(targets: readonly Target[], options: EvictionOptions, context: InjectContext): Promise<ReadonlySet<string>> {
   const client = await context.world.kubernetes();
@@ -58,7 +58,7 @@ export async function evict(targets: readonly Target[], options: EvictionOptions
   return new Set(evicted.flat());
 }
 
-/** Whether it was; if not, it counts as spared and the journal says why. */
+/** Whether the pod was evicted; if not, it counts as spared and the journal says why. */
 async function evictOne(
   client: KubernetesClient,
   target: Target,
@@ -74,33 +74,33 @@ async function evictOne(
   const pod = podRef(target);
   let refused = 0;
   let why = '';
-  const stays = (): false => spare(`pod ${pod.name} in ${pod.namespace} was not evicted: refused ${refused} times, as its disruption budget asks`, why);
+  const stays = (): false => spare(`pod ${pod.name} in ${pod.namespace} was not evicted: its disruption budget refused ${refused} times`, why);
   for (let pauseMs = againAfterMs.first; ; pauseMs = Math.min(2 * pauseMs, againAfterMs.most)) {
     try {
-      // An eviction that fails on the uid has used the budget up already: look before.
+      // An eviction that fails on the uid has already used up the budget, so check first.
       if ((await patiently(context, () => client.podUid(pod, { signal }))) !== pod.uid) {
-        return spare(`pod ${pod.name} in ${pod.namespace} had been replaced before it was evicted`, 'it had been replaced before');
+        return spare(`pod ${pod.name} in ${pod.namespace} was replaced before it could be evicted`, 'it had already been replaced');
       }
-      // A pod counts as hit from the call on that evicts it: whether that would be refused is asked before.
+      // A pod counts as hit from the moment of the eviction call, so first check with a dry run that it would succeed.
       await patiently(context, () => client.evictPod(pod, { graceSeconds, signal, dryRun: true }));
       await ending(target, context, () => client.evictPod(pod, { graceSeconds, signal }));
       if (refused > 0) note(`pod ${pod.name} in ${pod.namespace} was evicted after ${refused} refusals`);
       return true;
     } catch (error) {
       if (isGone(error) || isConflict(error)) {
-        return spare(`pod ${pod.name} in ${pod.namespace} had gone before it was evicted`, 'it had gone before');
+        return spare(`pod ${pod.name} in ${pod.namespace} disappeared before it could be evicted`, 'it was already gone');
       }
       if (!(error instanceof KubernetesFailure)) throw error;
       if (hasTwoBudgets(error)) {
-        return spare(`pod ${pod.name} in ${pod.namespace} was not evicted: more than one disruption budget selects it, and the API evicts no such pod; leave it one, or use pod-kill`, error.said);
+        return spare(`pod ${pod.name} in ${pod.namespace} was not evicted: the API does not evict a pod that matches more than one disruption budget; keep only one budget, or use pod-kill`, error.said);
       }
       if (error.reason !== 'DisruptionBudget') throw error;
       refused += 1;
       why = error.said;
-      if (refused === 1) note(`the eviction of ${pod.name} in ${pod.namespace} is refused, trying again: ${why}`);
+      if (refused === 1) note(`the eviction of ${pod.name} in ${pod.namespace} was refused, retrying: ${why}`);
       if (clock.now() + againAfterMs.first > untilMs) return stays();
     }
-    // That the run is to end is no failure of the eviction.
+    // Stopping the run is not a failure of the eviction.
     await clock.sleep(Math.min(pauseMs, untilMs - clock.now()), AbortSignal.any([signal, stopping])).catch(() => signal.throwIfAborted());
     if (stopping.aborted) return stays();
   }

@@ -4,7 +4,7 @@ import type { Chosen, FisExperiment } from '../../platform/index.ts';
 import { lookUntilFound, onceVisible, waitUntil } from '../../recovery/index.ts';
 import { whyRefused } from './fis-template.ts';
 
-/** How long FIS may take to choose and to begin, and to end what it has begun. */
+/** How long FIS may take to choose targets and start, and to stop what it has started. */
 export const beginsWithinMs = 2 * 60_000;
 export const endsWithinMs = 5 * 60_000;
 const lookAgainMs = 1_000;
@@ -19,16 +19,16 @@ function said({ status, reason }: State): string {
 }
 
 /**
- * Waits until an experiment has begun.
+ * Waits until an experiment has started.
  *
  * @returns the instances that it has chosen
- * @throws Error when it has ended before, or hits what was not counted
+ * @throws Error when it ended early, or hits instances that the plan did not count
  */
 export async function whenChosen(id: string, draws: readonly Draw[], context: InjectContext): Promise<readonly Chosen[]> {
   const { world, clock, signal } = context;
   const fis = await world.fis();
   const begun: FisExperiment[] = [];
-  await waitUntil(context, beginsWithinMs, `AWS FIS has not begun experiment ${id} within ${time(beginsWithinMs)}`, async () => {
+  await waitUntil(context, beginsWithinMs, `AWS FIS did not start experiment ${id} within ${time(beginsWithinMs)}`, async () => {
     const experiment = await onceVisible(clock, signal, () => fis.experiment(id, signal));
     return !notBegun.includes(experiment.state.status) && begun.push(experiment) > 0;
   });
@@ -38,11 +38,11 @@ export async function whenChosen(id: string, draws: readonly Draw[], context: In
   const [why] = whyRefused(experiment);
   if (why !== undefined) throw new Error(`experiment ${id} is not what was planned: ${why}`);
   const chosen = await lookUntilFound(clock, signal, () => fis.chosen(id, signal));
-  if (chosen.length === 0) throw new Error(`AWS FIS does not tell what experiment ${id} has chosen`);
+  if (chosen.length === 0) throw new Error(`AWS FIS does not report which instances experiment ${id} chose`);
   const stranger = chosen.find(({ target, instance }) => !draws.some(({ by, of }) => by === target && of.includes(instance)));
-  if (stranger) throw new Error(`experiment ${id} has chosen ${stranger.instance}, which was not counted`);
+  if (stranger) throw new Error(`experiment ${id} chose ${stranger.instance}, which the plan did not count`);
   const more = draws.find(({ by, most }) => chosen.filter(({ target }) => target === by).length > most);
-  if (more) throw new Error(`experiment ${id} has chosen more than the ${more.most} instances that were counted for ${more.by}`);
+  if (more) throw new Error(`experiment ${id} chose more than the ${more.most} instances that the plan counted for ${more.by}`);
   return chosen;
 }
 
@@ -61,20 +61,20 @@ export async function endExperiment(id: string, marked: readonly string[], conte
     try {
       await fis.stop(id, signal);
     } catch (error) {
-      // It may have ended by itself meanwhile, and can't be stopped then.
+      // It may have ended by itself in the meantime, in which case it can't be stopped.
       if (!over.includes((await look()).state.status)) throw error;
     }
   }
-  await waitUntil(context, endsWithinMs, `experiment ${id} is to be stopped, and AWS FIS has not ended its actions`, async () => {
+  await waitUntil(context, endsWithinMs, `experiment ${id} is being stopped, but AWS FIS has not ended its actions`, async () => {
     last = await look();
     return over.includes(last.state.status);
   });
   const chosen = (await fis.chosen(id, signal)).map(({ instance }) => instance);
   const hasActed = Object.values(last.actions).some(({ startTime }) => startTime != null);
-  return { says: endedBefore ? `experiment ${id} had ended: ${said(last.state)}` : `stopped experiment ${id}`, hit: chosen.length > 0 || !hasActed ? [...new Set(chosen)] : marked };
+  return { says: endedBefore ? `experiment ${id} had already ended: ${said(last.state)}` : `stopped experiment ${id}`, hit: chosen.length > 0 || !hasActed ? [...new Set(chosen)] : marked };
 }
 
-/** Tells of each state of an experiment and of its actions, with the times that FIS gives, until it is over. */
+/** Logs every state change of an experiment and its actions, with the times from FIS, until it ends. */
 export async function tellOf(id: string, { world, clock, signal, note }: Pick<FaultContext, 'world' | 'clock' | 'signal' | 'note'>): Promise<void> {
   const fis = await world.fis();
   const told = new Map<string, string>();

@@ -10,41 +10,41 @@ import { placedProcessSchema, processSchema, type ProcessRef } from './processes
 
 /** Scripts for a machine's `/bin/sh`; see {@link MachineChange}. */
 export interface ChangeScripts extends Pick<MachineChange, 'begin' | 'restore' | 'seen'> {
-  /** Run while planning: changes nothing, and says `refused: …`, a line each, where something is missing for it. */
+  /** Runs while planning. Changes nothing, and prints a `refused: …` line for each unmet requirement. */
   readonly check: string;
 }
 
-/** What scripts are made for. */
+/** The context that scripts are generated for. */
 export interface ScriptPlace {
-  /** The change's own name on the machine, good for names of files and tables as well. */
+  /** The name of the change on the machine; also valid as a file or table name. */
   readonly key: string;
   readonly process: ProcessRef | undefined;
-  /** What `check` has told there as `fact: <name> <value>`; nothing yet for itself. Part of what is approved: only what stays the same is one. */
+  /** The `fact: <name> <value>` lines that `check` printed there; empty for `check` itself. Facts are part of what is approved, so they must be stable. */
   readonly facts: Readonly<Record<string, string>>;
 }
 
-/** A fault that changes something on machines, which they restore by themselves when its time is over. */
+/** A fault that changes something on machines, which restore themselves when its time is up. */
 export interface MachineFault<P extends object, S extends object> extends Pick<Fault<P>, 'summary' | 'description' | 'undoneBy' | 'example'> {
   readonly schema: z.ZodObject;
-  /** It hits processes, which a drill names by `process`, not whole machines; or these where a drill names none. */
+  /** Whether it always hits processes, named by `process`, or hits whole machines when the drill names none. */
   readonly hits?: 'processes' | 'machines or processes';
-  /** Whether whom it hits answers nobody meanwhile. */
+  /** Whether its targets stop answering entirely. */
   silences?(settings: S): boolean;
-  /** All that its scripts need, as plain data. What the drill says where it is left out. */
+  /** Everything that the scripts need, as plain data. Defaults to the drill's settings. */
   settle?(spec: FaultSpec & P, context: PlanContext, targets: readonly Target[]): S | Promise<S>;
   scripts(settings: S, place: ScriptPlace): ChangeScripts;
-  /** What its scripts need besides of the platform as it is just now: where that changes, the fault is still the one that was approved. */
+  /** Further script inputs from the platform's current state. These may change without invalidating the approval. */
   around?(settings: S, context: PlanContext, targets: readonly Target[]): Promise<Partial<S>>;
   /** What is done, as a plan says it: `pause etcd on peer-3 (SIGSTOP, …)`. */
   says(settings: S, names: string): string;
-  /** Whether it may miss what its targets are asked for, though it is in force. */
+  /** Whether the fault may miss the work that its targets do, even while it is in effect. */
   mayMiss?(settings: S): boolean;
-  /** What speaks against it that no machine can tell. */
+  /** Objections that don't come from checking a machine. */
   objections?(settings: S, places: readonly Looked[]): readonly string[];
 }
 
-/** What is hit where a drill names no processes. */
-const otherwise = { processes: 'the selected members of etcd', 'machines or processes': 'the whole machines' } as const;
+/** What is hit when a drill names no processes. */
+const otherwise = { processes: 'the selected etcd members', 'machines or processes': 'the whole machines' } as const;
 
 export const machineRef = z.strictObject({ id: z.string(), name: z.string(), address: z.string().optional() });
 const place = z.strictObject({ target: z.string(), also: z.array(z.string()).optional(), number: z.int().optional(), machine: machineRef, process: placedProcessSchema.optional(), facts: z.record(z.string(), z.string()).optional() });
@@ -54,30 +54,30 @@ const record = z.strictObject({ fault: z.string(), lastsMs: z.number(), places: 
 
 const hitAt = ({ target, also = [] }: z.output<typeof place>): readonly string[] => [target, ...also];
 
-/** The name of a change on its machines: a file, a unit of systemd and a table of nftables can be called so. */
+/** The name of a change on its machines; valid for a file, a systemd unit and an nftables table. */
 export function changeKey(run: string, fault: string): string {
   return `firedrill-${run}-${fault}`.replaceAll(/[^\w-]/g, '_');
 }
 
-/** Makes a fault of what it does on a machine. */
+/** Builds a fault from the scripts that it runs on a machine. */
 export function changesMachines<P extends object, S extends object = P>(kind: MachineFault<P, S>): Fault<P & { process?: ProcessRef }> {
   const { summary, description, undoneBy, example, schema, hits } = kind;
   const scriptsFor = (settings: unknown, key: string, { process, facts = {} }: Partial<z.output<typeof place>>): ChangeScripts => kind.scripts(settings as S, { key, process, facts });
-  /** Processes that are hit may be on one computer, and each has a change of its own there. */
+  /** Several target processes may be on one host, and each gets its own change. */
   const keyFor = ({ run }: Pick<FaultContext, 'run'>, fault: string, { number }: z.output<typeof place>): string => `${changeKey(run.id, fault)}${number === undefined ? '' : `_${number}`}`;
   return {
     summary,
     ...(description === undefined ? {} : { description }),
     ...(undoneBy === undefined ? {} : { undoneBy }),
     example,
-    schema: hits ? schema.extend({ process: processSchema.optional().describe(`The processes, on the machines that are selected; by default ${otherwise[hits]}`) }) : schema,
+    schema: hits ? schema.extend({ process: processSchema.optional().describe(`The processes on the selected machines; defaults to ${otherwise[hits]}`) }) : schema,
     selects: machineSelects,
     permissions: { iam: [] },
     needs: ['reach'],
 
     async plan(spec, context) {
       const own = Object.fromEntries(Object.keys(schema.shape).flatMap((key) => ((spec as Record<string, unknown>)[key] === undefined ? [] : [[key, (spec as Record<string, unknown>)[key]]])));
-      // Settings may depend on the targets, and the look at these on the settings: what a drill says is enough for looking.
+      // Settings may depend on the targets, and checking the targets on the settings. The drill's own values are enough for the check.
       const chosen = await choosePlaces(spec, context, hits === 'processes' || spec.process ? { process: spec.process } : undefined, (process) => `${tellsFolder}\n${scriptsFor(own, changeKey('plan', spec.id), { process }).check}`);
       const settings = (await kind.settle?.(spec, context, chosen.drawn)) ?? (own as S);
       const before = await kind.around?.(settings, context, chosen.drawn);
@@ -124,9 +124,9 @@ export function changesMachines<P extends object, S extends object = P>(kind: Ma
         const key = keyFor(context, fault, one);
         try {
           const { said, started } = await machines.restore(machine, { key, seen: scriptsFor(settings, key, one).seen }, { signal: context.signal });
-          if (said === restoredBefore) context.hadEnded?.(`nothing of it was left on ${machine.name}`, { endsItselfAfterMs: restoresItselfAfterMs(lastsMs) });
-          // The platform did not get over it by itself.
-          const helped = started.length === 0 ? [] : [`systemd had given up on ${started.join(', ')}, which firedrill started again`];
+          if (said === restoredBefore) context.hadEnded?.(`the change was no longer present on ${machine.name}`, { endsItselfAfterMs: restoresItselfAfterMs(lastsMs) });
+          // The platform did not recover by itself.
+          const helped = started.length === 0 ? [] : [`systemd had given up on ${started.join(', ')}, which firedrill restarted`];
           for (const what of helped) context.notAsBefore?.(`on ${shortName(machine.name)}, ${what}`);
           return `${machine.name}: ${[said || 'restored', ...helped].join('; ')}`;
         } catch (error) {

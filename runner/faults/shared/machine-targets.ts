@@ -4,7 +4,7 @@ import { machinesIn, membersAstray, matchMachines, matchMembers, pickFrom, requi
 import { listedMachines, type MachineRef } from '../../platform/index.ts';
 import { processText, tellsProcesses, type ProcessRef } from './processes.ts';
 
-/** The keys of `select` by which machines are meant. */
+/** The keys of `select` that choose machines. */
 export const machineSelects = ['role', 'zone', 'notZone', 'tags', 'names', 'leader', 'follower', 'pick'] as const;
 
 /** A machine, or processes on one, that a fault hits. */
@@ -14,14 +14,14 @@ export interface Place {
   readonly process?: ProcessRef | undefined;
 }
 
-/** What a look at a place before the fault found. */
+/** The result of checking a place before the fault. */
 export interface Looked extends Place {
   readonly refused: readonly string[];
-  /** Number, start time and name of each process, in one text. */
+  /** The PID, start time and name of each process, as one string. */
   readonly processes: readonly string[];
-  /** What the script told besides: `fact: <name> <value>` a line. */
+  /** What else the script printed, one `fact: <name> <value>` per line. */
   readonly facts: Readonly<Record<string, string>>;
-  /** Of a whole machine: the others that are the same computer, and are hit with it. */
+  /** For a whole machine: the other machines that are the same computer, and so are hit too. */
   readonly also: readonly Instance[];
 }
 
@@ -33,26 +33,26 @@ interface Candidate {
 }
 
 export interface Chosen {
-  /** Those that were drawn. */
+  /** The targets that were picked. */
   readonly drawn: readonly Target[];
-  /** All that is hit: with a machine, whatever else the environment lists that is the same computer. */
+  /** Everything that is hit, including other machines in the environment that are the same computer. */
   readonly targets: readonly Target[];
   /** Each computer once, unless processes are hit. */
   readonly places: readonly Looked[];
 }
 
 /**
- * Draws the machines that a selection means, or processes on them, and looks at each.
+ * Picks the machines that match a selection, or processes on them, and checks each.
  *
- * @param of of a fault on processes: those that the drill names; undefined: the members of etcd that it selects
- * @param check a script that changes nothing, and says `refused: …` where the fault can't be
+ * @param of for a fault on processes: those that the drill names; undefined for the selected etcd members
+ * @param check a script that changes nothing, and prints `refused: …` if the fault is not possible
  * @throws ExpectedError when the selection matches nothing, or a machine can't be reached
  */
 export async function choosePlaces(spec: FaultSpec, { inventory, rng, world }: PlanContext, of: { readonly process?: ProcessRef | undefined } | undefined, check: (process: ProcessRef | undefined) => string): Promise<Chosen> {
   const machines = machinesIn(inventory);
   const { names, pick = 'all', ...select } = spec.select ?? {};
   const byMember = of !== undefined && of.process === undefined;
-  if (byMember && (inventory.etcd?.members.length ?? 0) === 0) throw new ExpectedError(`fault ${spec.id}: say which process it means, such as process: { port: 2379 }; without that it means members of etcd, and there are none`);
+  if (byMember && (inventory.etcd?.members.length ?? 0) === 0) throw new ExpectedError(`fault ${spec.id}: say which process to hit, such as process: { port: 2379 }; the default is the etcd members, and there are none`);
   const all: Candidate[] = byMember
     ? matchMembers(machines, select).map(({ member, instance, zone }) => ({ member, instance, zone, process: at(instance, { port: portOf(member) }) }))
     : matchMachines(machines, select).map((instance) => ({ instance, zone: instance.zone, process: of?.process && at(instance, of.process) }));
@@ -63,7 +63,7 @@ export async function choosePlaces(spec: FaultSpec, { inventory, rng, world }: P
   const picked = pickFrom(all.filter(isNamed), pick, rng);
   const astray = byMember ? membersAstray(inventory) : undefined;
   if (astray !== undefined) throw new ExpectedError(`fault ${spec.id}: ${astray}`);
-  requireTargets(picked, spec.select, spec.id, byMember ? 'member of etcd on a machine that is reached' : 'machine', inventory);
+  requireTargets(picked, spec.select, spec.id, byMember ? 'etcd member on a reachable machine' : 'machine', inventory);
   const client = await world.machines();
   const known = [...new Map([...listedMachines(world.environment), ...machines.instances].map((instance) => [instance.id, instance])).values()];
   const looks = await Promise.all(
@@ -99,7 +99,7 @@ export async function choosePlaces(spec: FaultSpec, { inventory, rng, world }: P
 const tellsItself = `sed 's/^/own: /' /proc/sys/kernel/hostname
 ip -o addr 2>/dev/null | sed -n 's/.* inet6\\{0,1\\} \\([0-9a-f.:]*\\).*/own: \\1/p'`;
 
-/** Whether a machine is the computer that has these names and addresses. Each has 127.0.0.1. */
+/** Whether a machine is the computer with these names and addresses. Loopback is ignored, since every computer has it. */
 function isCalled({ name, address = name, addresses = [] }: Instance, own: readonly string[]): boolean {
   return [address, ...addresses].some((one) => own.includes(one) && !/^(127\.|::1$|localhost$)/.test(one));
 }
@@ -108,7 +108,7 @@ function targetAt(one: Candidate, member: EtcdMember | undefined, processes: rea
   const whole = targetOf(one.instance, machines);
   if (!one.process) return { ...whole, survives: true };
   const name = processes[0]?.split(' ')[2] ?? processText(one.process);
-  // By their addresses: who was hit has no machine any more in the plan of the next fault.
+  // Compare addresses: a member that was hit no longer has a machine when the next fault is planned.
   const isAlone = member === undefined || machines.etcd!.members.every((other) => other.id === member.id || hostOf(other) !== hostOf(member));
   const { host: _host, etcdMember: _member, etcdHost: _etcdHost, ...rest } = whole;
   return { ...rest, kind: 'process', name: `${name}${isAlone ? '' : ` ${member.name || `:${portOf(member)}`}`} on ${whole.name}`, id: idOf(one), machine: one.instance.id, etcdMember: member?.id, survives: true };
@@ -120,7 +120,7 @@ function idOf({ instance, process }: Candidate): string {
   return process ? `${instance.id}/${processText(process)}` : instance.id;
 }
 
-/** Where clients reach it. */
+/** The member's client port. */
 function portOf({ clientUrls }: EtcdMember): number {
   const url = URL.parse(clientUrls[0] ?? '');
   return Number(url?.port || 2379);
@@ -131,25 +131,25 @@ function hostOf({ clientUrls }: EtcdMember): string | undefined {
 }
 
 /**
- * The members that processes are, by who listens on their ports: beside them there may be an etcd of another cluster.
+ * Maps processes to members by who listens on their ports, since an etcd of another cluster may run next to them.
  *
  * @param there all members on the machine
- * @param found number, start time and name of each process
- * @param told the ids of members, each with the number of its process
+ * @param found the PID, start time and name of each process
+ * @param told member ids, each with the PID of its process
  */
 function membersAmong(there: readonly EtcdMember[], found: readonly string[], told: readonly string[]): readonly EtcdMember[] {
   const pids = new Set(found.map((process) => process.split(' ')[0]));
   const seen = told.map((one) => one.split(' '));
   const own = new Set(seen.flatMap(([id, pid]) => (pids.has(pid) ? [id] : [])));
   if (own.size > 0) return there.filter(({ id }) => own.has(id));
-  // Whose port nobody is seen to listen on, as in a container's own network, may be any etcd.
+  // A member whose listener isn't visible, for example in a container's own network, could be any etcd process.
   return found.some((process) => process.endsWith(' etcd')) ? there.filter(({ id }) => !seen.some(([other]) => other === id)) : [];
 }
 
-/** A target counts as one member in all sums. */
+/** The limits count each target as one member. */
 function severalMembers(members: readonly EtcdMember[]): string[] {
   if (members.length < 2) return [];
-  return [`these processes are ${members.length} members of etcd (${members.map(({ name, id }) => name || id).sort().join(', ')}), or can't be told apart: leave "process" out, and select members by their names`];
+  return [`these processes are ${members.length} etcd members (${members.map(({ name, id }) => name || id).sort().join(', ')}), or can't be told apart: remove "process" and select members by name`];
 }
 
 /** `peer-3`, `etcd on peer-3, etcd on peer-4`, `m1 (the same computer as m2, m3)` */
@@ -161,7 +161,7 @@ export function machineNames(machines: readonly Instance[]): string {
   return machines.map(({ name }) => shortName(name)).join(', ');
 }
 
-/** What the looks have to object, each with its machine. */
+/** The refusals from the checks, each with its machine. */
 export function refusalsOf(places: readonly Looked[]): string[] {
   return places.flatMap(({ machine, refused }) => refused.map((why) => `${shortName(machine.name)}: ${why}`));
 }

@@ -6,11 +6,11 @@ import { describeSelect, machinesIn, matchMachines, pickFrom, whatIsThere, type 
 import { listedMachines, MachineUnreachable } from '../../platform/index.ts';
 import { machineNames, type Looked } from './machine-targets.ts';
 
-const zoneName = z.string().min(1).refine((zone) => zone !== 'any', { error: 'give the name of a zone: any goes only in select' });
+const zoneName = z.string().min(1).refine((zone) => zone !== 'any', { error: 'give the name of a zone: any is only allowed in select' });
 
 const { role, tags, names, leader, follower, pick } = selectSchema.shape;
 
-/** The other end of connections, in the words of `select`. */
+/** The other end of the connections, with the keys of `select`. */
 export const peersSchema = z.strictObject({
   role,
   zone: zoneName.optional().describe('A zone such as `eu-west-1a`'),
@@ -21,16 +21,16 @@ export type PeersSelect = z.output<typeof peersSchema>;
 
 export const portsSchema = z.array(z.int().min(1).max(65_535)).min(1);
 
-/** Machines as others know them. */
+/** Machines, as other machines address them. */
 export interface Peers {
-  /** Their addresses; a name, which the machines themselves can resolve, where the environment file gives only that. */
+  /** Their addresses, or a name that the machines can resolve if that is all the environment file gives. */
   readonly hosts: readonly string[];
   /** `peer-1 and peer-2`, `8 other machines` */
   readonly peerNames: string;
 }
 
 /**
- * The machines that a selection means, without the targets: what is selected together stays connected.
+ * The machines that match a selection, except the targets: machines that are selected together stay connected.
  *
  * @param select undefined: all others
  * @throws ExpectedError when there are none
@@ -48,18 +48,18 @@ export function peersOf(fault: FaultSpec, select: PeersSelect | undefined, targe
   };
 }
 
-/** All that packets to and from a machine may have as its address. */
+/** Every address that packets to or from a machine may have. */
 function hostsOf({ name, address = name, addresses = [] }: Instance): string[] {
   return [address, ...addresses.filter((one) => /^[\d.]+$|:/.test(one))];
 }
 
-/** Prints the addresses by which others may reach a machine, a line each. */
+/** Prints the addresses at which a machine can be reached, one per line. */
 const tellsAddresses = `ip -o addr show up 2>/dev/null | sed -n '/ scope host/d; s/.* inet6\\{0,1\\} \\([0-9a-f.:]*\\).*/address: \\1/p'`;
 
 /**
- * The addresses of peers, with those that no API tells of: a machine of the environment file is listed by one, and is asked for the others.
- * What the targets or other machines have too is left out, such as the address of a bridge for containers. One that doesn't answer is known
- * by the address that is listed.
+ * The addresses of peers, including those that no API reports: the environment file lists a machine by one address, so it is asked for the
+ * rest. Addresses that the targets or other machines also have, such as that of a container bridge, are left out. A machine that doesn't
+ * answer keeps only its listed address.
  */
 export async function withOtherAddresses(hosts: readonly string[], targets: readonly Target[], { inventory, world }: PlanContext): Promise<string[]> {
   const isPeer = (machine: Instance): boolean => hostsOf(machine).some((host) => hosts.includes(host));
@@ -91,13 +91,13 @@ export function othersThan(targets: readonly Target[], { inventory }: PlanContex
 }
 
 /**
- * What speaks against a fault on packets between machines that are one computer: they never get to a network.
+ * Objects to a packet fault between machines that are the same computer: their packets never reach a network.
  *
- * @param hosts the other ends; undefined: everybody
+ * @param hosts the other ends; undefined for all
  */
 export function neverOnNetwork(hosts: readonly string[] | undefined, places: readonly Looked[]): string[] {
   return places.flatMap(({ machine, also }) => {
     const meant = also.filter((other) => hosts === undefined || hostsOf(other).some((host) => hosts.includes(host)));
-    return meant.length === 0 ? [] : [`${shortName(machine.name)} is the same computer as ${machineNames(meant)}, and what they send to each other never gets to a network; run it where each has a computer of its own`];
+    return meant.length === 0 ? [] : [`${shortName(machine.name)} is the same computer as ${machineNames(meant)}, so traffic between them never reaches a network; run the drill where they are separate computers`];
   });
 }

@@ -12,11 +12,11 @@ interface Selected {
 }
 
 /**
- * Why a policy of our own that lets nothing through would change nothing for a pod. Policies add up: what another one lets
- * through stays open, and where none does, the pod is cut off already.
+ * Why a deny-all policy would change nothing for a pod. Policies are additive: what another policy allows stays open, and if the existing ones
+ * allow nothing, the pod is already cut off.
  *
- * @param types what is to be cut
- * @param policies all of the pod's namespace
+ * @param types the directions to cut
+ * @param policies all policies in the pod's namespace
  */
 export function whyNothingIsCut({ namespace, name, labels }: Selected, types: readonly PolicyType[], policies: readonly V1NetworkPolicy[]): string | undefined {
   const selecting = policies.filter(({ metadata, spec }) => metadata?.namespace === namespace && selects(spec?.podSelector, labels));
@@ -27,13 +27,13 @@ export function whyNothingIsCut({ namespace, name, labels }: Selected, types: re
     const names = open.map(({ metadata }) => metadata?.name).join(', ');
     const other = types.find((one) => one !== type && governing.some(({ type: its, those: none }) => its === one && none.length === 0));
     const remedy = other === undefined ? 'use another fault, such as pod-kill' : `cut ${other.toLowerCase()} only (direction: ${other.toLowerCase()})`;
-    return `${type} of ${name} is allowed by network policy ${names} in ${namespace}, and policies add up: another one cuts nothing of that; ${remedy}`;
+    return `${type} of ${name} is allowed by network policy ${names} in ${namespace}, and policies are additive: another one cannot block it; ${remedy}`;
   }
   if (governing.some(({ those }) => those.length === 0)) return undefined;
-  return `${name} is cut off already, by network policy ${[...new Set(selecting.map(({ metadata }) => metadata?.name))].join(', ')} in ${namespace}: nothing would change`;
+  return `${name} is already cut off by network policy ${[...new Set(selecting.map(({ metadata }) => metadata?.name))].join(', ')} in ${namespace}: nothing would change`;
 }
 
-/** Ingress always, where it isn't said; Egress where there are rules for it. */
+/** The default is Ingress, plus Egress if there are egress rules. */
 function typesOf({ spec }: V1NetworkPolicy): readonly string[] {
   return spec?.policyTypes ?? (spec?.egress ? ['Ingress', 'Egress'] : ['Ingress']);
 }

@@ -10,11 +10,11 @@ type Context = Pick<ObserveContext, 'world' | 'signal'>;
 export interface HitProcesses {
   readonly machine: MachineRef;
   readonly process: ProcessRef;
-  /** As `findsProcesses` has told. */
+  /** As reported by `findsProcesses`. */
   readonly services?: string | undefined;
 }
 
-/** As `Fault.missing`: those that nobody has started again, with the command that does where systemd has given up on them. */
+/** Implements `Fault.missing`: the processes that were not restarted, with the command to start them if systemd has given up. */
 export async function notRunning(all: readonly HitProcesses[], context: Context): Promise<string[]> {
   const { world, signal } = context;
   const machines = await world.machines();
@@ -36,7 +36,7 @@ export async function notRunning(all: readonly HitProcesses[], context: Context)
   return (await Promise.all(looks)).flat();
 }
 
-/** Whether a machine gave no answer because EC2 has ended it: it has taken along all that was on it. */
+/** Whether a machine did not answer because EC2 terminated it, along with everything on it. */
 export async function isEnded({ id }: MachineRef, error: unknown, { world, signal }: Context): Promise<boolean> {
   if (!(error instanceof MachineUnreachable) || !world.environment.aws || !id.startsWith('i-')) return false;
   const found = await (await world.ec2()).instances({ ids: [id], signal });

@@ -1,14 +1,13 @@
 import type { AclRule, NetworkAcl } from '../../platform/index.ts';
 
 /**
- * AWS's quota of rules in each direction. Its guide has counted IPv4 and IPv6 apart, and no longer says so: here they count together,
- * and the last rule of each as well.
+ * AWS's quota of rules per direction. Its guide used to count IPv4 and IPv6 separately but no longer says so, so they count together here,
+ * including the default rule of each.
  */
 const quota = 20;
 
 /**
- * The rules of an ACL that takes the place of a subnet's own: first the denials, then what the own one says, as a subnet has
- * but one.
+ * The rules of an ACL that replaces a subnet's own, since a subnet can only have one: first the denials, then the original rules.
  *
  * @param denied address ranges that are cut off
  */
@@ -20,12 +19,12 @@ export function rulesAgainst(denied: readonly string[], own: readonly AclRule[])
   });
 }
 
-/** An objection, when an ACL can't hold these rules. */
+/** Objects if these rules don't fit in an ACL. */
 export function noRoomForRules({ id, hasIpv6 }: Pick<NetworkAcl, 'id' | 'hasIpv6'>, rules: readonly AclRule[]): string[] {
   const most = quota - (hasIpv6 ? 2 : 1);
   return [...Map.groupBy(rules, ({ egress }) => egress)].flatMap(([egress, { length }]) =>
     length <= most
       ? []
-      : [`${length} ${egress ? 'outbound' : 'inbound'} rules are needed to deny the subnets of other zones and keep the rules of ${id}, and an ACL holds ${most} besides its last; use scope: all`],
+      : [`${length} ${egress ? 'outbound' : 'inbound'} rules are needed to deny the subnets of other zones and keep the rules of ${id}, but an ACL only holds ${most} besides its default rule; use scope: all`],
   );
 }

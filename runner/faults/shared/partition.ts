@@ -4,7 +4,7 @@ import type { FaultContext, TaggedResource } from '../../kinds/index.ts';
 import { codeOf, ruleText, type Ec2Client, type NetworkAcl } from '../../platform/index.ts';
 import { awsCommand, ownershipFilter, ownIds, readLeft, removeOnceFree } from '../../recovery/index.ts';
 
-/** What our ACLs carry, which are there before the first subnet is put under one. */
+/** Stored on our ACLs, which are created before any subnet is moved to them. */
 const left = z.strictObject({
   vpc: z.string(),
   subnets: z.array(z.strictObject({ id: z.string(), original: z.string() })),
@@ -13,20 +13,17 @@ const left = z.strictObject({
   scope: z.enum(['zone', 'all']),
 });
 
-/** All that is needed to put a zone's subnets back under the network ACLs that they had. */
+/** Everything needed to restore the original network ACLs of a zone's subnets. */
 export const partitionRecord = left.extend({
   fault: z.string(),
   lastsMs: z.number(),
-  /**
-   * The ACLs that were there before: one of them on a subnet is somebody's choice. Left out when our own was found by its
-   * tags: then any other is.
-   */
+  /** The ACLs that already existed: if a subnet has one of them, someone chose it. Absent when our ACL was found by its tags; then that goes for any other ACL. */
   known: z.array(z.string()).optional(),
-  /** The ids of our ACLs: none before they are made, and left out by journals that don't tell. */
+  /** The ids of our ACLs: empty until they are created, absent from journals that don't record them. */
   own: z.array(z.string()).optional(),
   /** The rules that they were given. */
   carry: z.array(z.string()).optional(),
-  /** By subnet: the id of what ties it to ours. */
+  /** By subnet: the id of its association with our ACL. */
   ties: z.record(z.string(), z.string()).optional(),
 });
 export type PartitionRecord = z.output<typeof partitionRecord>;
@@ -41,15 +38,15 @@ export function partitionFromTags(fault: string, things: readonly TaggedResource
 
 export function describePartition(scope: PartitionRecord['scope'], zone: string, subnets: readonly string[]): string {
   const from = scope === 'all' ? 'everything' : 'the other zones';
-  const rules = scope === 'all' ? '' : ', with the rules of the original behind the denials,';
-  return `cut ${zone} off from ${from}: a network ACL of our own${rules} for ${subnets.join(', ')} (ReplaceNetworkAclAssociation, undone with the original ACLs)`;
+  const rules = scope === 'all' ? '' : ', with the original rules after the denials,';
+  return `cut ${zone} off from ${from}: a temporary network ACL${rules} for ${subnets.join(', ')} (ReplaceNetworkAclAssociation, undone by restoring the original ACLs)`;
 }
 
 /**
- * Puts each subnet that is under an ACL of ours back under its own, found by subnet, as an association's id changes with each
- * replacement; deletes our ACLs, which AWS allows only when no subnet is under them.
+ * Moves each subnet from our ACL back to its original one, then deletes our ACLs, which AWS only allows once they are unused. Associations are
+ * looked up by subnet, as their ids change with every replacement.
  *
- * @throws Error when a subnet is under an ACL that was not there before and is not known to be ours, or ours can't be deleted
+ * @throws Error when a subnet has a new ACL that is not known to be ours, or ours can't be deleted
  */
 export async function restoreSubnets(record: PartitionRecord, context: FaultContext): Promise<string> {
   const { world, signal } = context;
@@ -57,7 +54,7 @@ export async function restoreSubnets(record: PartitionRecord, context: FaultCont
   const own = await ownIds(record.own, () => ec2.networkAcls(ownershipFilter(record.fault, context), signal), context);
   const said = new Map<string, string>();
   const changed = new Map<string, string>();
-  /** Subnets that one of our calls was to take from under ours, whatever came of it. */
+  /** Subnets that we have tried to move off our ACL, successfully or not. */
   const tried = new Set<string>();
   const restoreEach = async (inUse: boolean): Promise<void> => {
     const acls = await ec2.networkAcls({ 'vpc-id': [record.vpc] }, signal);
@@ -72,20 +69,20 @@ export async function restoreSubnets(record: PartitionRecord, context: FaultCont
   };
   if (own.length === 0) {
     await restoreEach(false);
-    return [...said.values(), 'no network ACL of this run was made: nothing was cut off'].join('; ');
+    return [...said.values(), 'this run created no network ACL: nothing was cut off'].join('; ');
   }
   const strangers = async (): Promise<string | undefined> => {
     const now = await ec2.networkAcls({ 'vpc-id': [record.vpc] }, signal);
     const under = now.filter(({ id }) => own.includes(id)).flatMap(({ associations }) => associations.map(({ subnet }) => subnet));
     const others = under.filter((subnet) => !record.subnets.some(({ id }) => id === subnet));
-    return others.length === 0 ? undefined : `somebody has put ${others.join(', ')} under our network ACL ${own.join(', ')}, which denies traffic; give it another ACL and delete ours`;
+    return others.length === 0 ? undefined : `someone has associated ${others.join(', ')} with our network ACL ${own.join(', ')}, which denies traffic; give it another ACL and delete ours`;
   };
-  const otherwise = `subnets ${record.subnets.map(({ id }) => id).join(', ')} are still under our network ACL ${own.join(', ')}`;
+  const otherwise = `subnets ${record.subnets.map(({ id }) => id).join(', ')} still use our network ACL ${own.join(', ')}`;
   await removeOnceFree({ ids: own, restore: restoreEach, remove: (id) => ec2.deleteNetworkAcl(id, signal), otherwise, strangers }, context);
   for (const what of changed.values()) context.notAsBefore?.(what);
-  // EC2 has deleted ours, which nothing was under.
-  for (const { id, original } of record.subnets) if (!tried.has(id) && !said.has(id)) context.hadEnded?.(`subnet ${id} was restored to ${original} by somebody else`);
-  return [...said.values(), 'our network ACL is deleted'].join('; ');
+  // EC2 deleted our ACL, so nothing was using it.
+  for (const { id, original } of record.subnets) if (!tried.has(id) && !said.has(id)) context.hadEnded?.(`subnet ${id} was restored to ${original} by someone else`);
+  return [...said.values(), 'deleted our network ACL'].join('; ');
 }
 
 /** The commands that put the subnets back: an association's id is looked up by subnet, as it changes with each replacement. */
@@ -100,13 +97,13 @@ export function restoreByHand({ subnets }: PartitionRecord, environment: Environ
 interface Restoring {
   readonly acls: readonly NetworkAcl[];
   readonly own: readonly string[];
-  /** EC2 says that a subnet is under an ACL of ours: then one that looks as before is told of from before the change. */
+  /** EC2 says our ACL is still in use, so a subnet that looks restored is stale data from before the change. */
   readonly inUse: boolean;
   readonly record: PartitionRecord;
   readonly tried: Set<string>;
 }
 
-/** Puts one subnet back, where an ACL of ours is on it. Undefined when there was nothing to do, or it didn't work just now. */
+/** Restores one subnet if it has our ACL. Undefined if there was nothing to do, or it has to be retried. */
 async function restore(
   ec2: Ec2Client,
   { id, original }: PartitionRecord['subnets'][number],
@@ -120,28 +117,28 @@ async function restore(
   const tie = isOurs ? association.id : current.id === original && inUse ? ties?.[id] : undefined;
   if (tie !== undefined) {
     if (!acls.some((acl) => acl.id === original)) {
-      throw new Error(`the network ACL ${original} that subnet ${id} had is gone, and ours (${current.id}) is on it; give the subnet another one`);
+      throw new Error(`the original network ACL ${original} of subnet ${id} is gone, and the subnet still has ours (${current.id}); give it another one`);
     }
     tried.add(id);
     try {
       await ec2.replaceAclAssociation(tie, original, signal);
-      return { says: `subnet ${id} has ${original} back` };
+      return { says: `restored subnet ${id} to ${original}` };
     } catch (error) {
-      // It was told of from before it was replaced: the next look tells.
+      // The association id was stale; the next check will have the current one.
       if (codeOf(error) === 'InvalidAssociationID.NotFound') return undefined;
       throw error;
     }
   }
   if (isOurs || current.id === original) return undefined;
-  if (own.length > 0 || (known?.includes(current.id) ?? true)) return { says: `subnet ${id} was put under ${current.id} by somebody else: left as it is`, byOthers: true };
+  if (own.length > 0 || (known?.includes(current.id) ?? true)) return { says: `subnet ${id} was moved to ${current.id} by someone else: left unchanged`, byOthers: true };
   throw new Error(
-    `subnet ${id} is under ${current.id}, which was not there before and does not carry our tags; if nobody of yours put it there: ` +
+    `subnet ${id} uses ${current.id}, which did not exist before and does not have our tags; if nobody on your team did that, run: ` +
       `aws ec2 replace-network-acl-association --association-id ${association.id} --network-acl-id ${original}`,
   );
 }
 
-/** What somebody else has changed in our ACL meanwhile. Fewer rules may also mean that the injection broke off. */
+/** Reports rules that someone else added to our ACL. Missing rules are ignored: the injection may have been interrupted. */
 function tellEdits({ id, rules }: NetworkAcl, { fault, carry }: PartitionRecord, said: Map<string, string>): void {
   const added = carry ? rules.map(ruleText).filter((rule) => !carry.includes(rule)) : [];
-  if (added.length > 0) said.set(id, `somebody has edited the network ACL ${id} of fault ${fault}: ${added.join(', ')}`);
+  if (added.length > 0) said.set(id, `someone has edited network ACL ${id} of fault ${fault}: ${added.join(', ')}`);
 }

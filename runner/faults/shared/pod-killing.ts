@@ -3,16 +3,16 @@ import { inNamespaces, inventoryRules, type InjectContext } from '../../kinds/in
 import { isConflict, isGone, KubernetesFailure, type PodRef } from '../../platform/index.ts';
 import { patiently } from '../../recovery/index.ts';
 
-/** What the faults have in common that delete pods. A kill: what keeps the pods alive makes new ones. */
+/** Shared by the faults that delete pods. There is no undo: their controllers create new ones. */
 export const podKilling = {
   permissions: { iam: [], rbac: [...inventoryRules, inNamespaces('', ['pods'], ['delete'])] },
 
   says(pods: readonly Pod[], graceSeconds: number | undefined): string {
-    const grace = graceSeconds === undefined ? `with ${pods.length === 1 ? 'its' : 'their'} own grace` : `with a grace of ${graceSeconds} s`;
+    const grace = graceSeconds === undefined ? `with ${pods.length === 1 ? 'its' : 'their'} own grace period` : `with a grace period of ${graceSeconds} s`;
     return `delete ${podNames(pods)} ${grace} (not undone: ${replacedBy(pods)})`;
   },
 
-  /** Each very pod and no other; one that is gone already, or whose name is another's by now, counts as spared. */
+  /** Deletes exactly these pods. One that is already gone, or was replaced under the same name, counts as spared. */
   async inject(targets: readonly Target[], graceSeconds: number | undefined, context: InjectContext): Promise<void> {
     const client = await context.world.kubernetes();
     await Promise.all(
@@ -21,8 +21,8 @@ export const podKilling = {
           await ending(target, context, () => client.deletePod(podRef(target), { graceSeconds, signal: context.signal }));
         } catch (error) {
           if (!isGone(error) && !isConflict(error)) throw error;
-          context.spare([target.id], 'it had gone before');
-          context.note(`pod ${target.name} in ${target.namespace} had gone before it was deleted`);
+          context.spare([target.id], 'it was already gone');
+          context.note(`pod ${target.name} in ${target.namespace} disappeared before it could be deleted`);
         }
       }),
     );
@@ -30,10 +30,10 @@ export const podKilling = {
 } as const;
 
 /**
- * Makes the call that ends a pod, again while there is no answer. A try whose answer was lost may have done it: a pod that is
- * gone by the next one was ended by us.
+ * Makes the call that ends a pod, retrying while there is no answer. An attempt whose answer was lost may have succeeded, so a pod that is
+ * gone by the next attempt counts as ended by us.
  *
- * @throws KubernetesFailure for what the API refuses, also for a pod that was gone before
+ * @throws KubernetesFailure for what the API refuses, including a pod that was already gone
  */
 export function ending({ id }: Target, context: InjectContext, call: () => Promise<void>): Promise<void> {
   let unanswered = false;
@@ -65,15 +65,15 @@ export function replacedBy(pods: readonly Pod[]): string {
   const refs = [...new Set(pods.flatMap(({ workload }) => workload ?? []))];
   const alone = pods.filter(({ workload }) => workload === undefined).map(({ name }) => name);
   return [
-    ...(refs.length > 0 ? [`${refs.join(', ')} ${refs.length === 1 ? 'makes' : 'make'} ${pods.length - alone.length === 1 ? 'a new one' : 'new ones'}`] : []),
-    ...(refs.some((ref) => ref.startsWith('job/')) ? ['a Job fails for good once it is over its backoffLimit'] : []),
+    ...(refs.length > 0 ? [`${refs.join(', ')} ${refs.length === 1 ? 'creates' : 'create'} ${pods.length - alone.length === 1 ? 'a new one' : 'new ones'}`] : []),
+    ...(refs.some((ref) => ref.startsWith('job/')) ? ['a Job fails permanently once it exceeds its backoffLimit'] : []),
     ...(alone.length > 0 ? [`nothing replaces ${alone.join(', ')}`] : []),
   ].join('; ');
 }
 
-/** Deleting the API's picture of a static pod does nothing to the pod. */
+/** Deleting the mirror pod of a static pod does nothing to the real one. */
 export function mirrorObjections(pods: readonly Pod[]): string[] {
   return pods
     .filter(({ mirror }) => mirror)
-    .map(({ name, node }) => `${name} is a static pod of node ${node}: the API can't end it; use node-loss, or etcd-member-kill for a member of etcd`);
+    .map(({ name, node }) => `${name} is a static pod on node ${node}: the API can't stop it; use node-loss, or etcd-member-kill for an etcd member`);
 }

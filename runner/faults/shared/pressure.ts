@@ -1,12 +1,12 @@
 import { findsProcesses, processLibrary, type ProcessRef } from './processes.ts';
 
 /**
- * Words for scripts about control groups of version 2. `offer` makes a controller work in a group, which takes that all above hand it down,
- * and `take_back` undoes that; systemd hands down only what its own units need.
+ * Shell functions for cgroup v2. `offer` enables a controller in a group, which requires enabling it in all ancestors, and `take_back` undoes
+ * that. systemd only enables what its own units need.
  */
 const groupLibrary = `
 groups=/sys/fs/cgroup
-# Of one that has ended meanwhile, nothing.
+# Prints nothing for a process that has exited.
 group_of() { sed -n 's/^0:://p' "/proc/$1/cgroup" 2>/dev/null || :; }
 offer() {
   at=$groups
@@ -22,7 +22,7 @@ offer() {
 }
 take_back() { [ ! -e offered ] || sed '1!G;h;$!d' offered | while read -r at; do echo "-$1" > "$at/cgroup.subtree_control"; done 2>/dev/null; }`;
 
-/** Shells count in whole numbers. */
+/** Shell arithmetic only has integers. */
 export const perMille = (ratio: number): number => Math.round(ratio * 1_000);
 
 export interface Lowered {
@@ -30,25 +30,25 @@ export interface Lowered {
   readonly controller: 'cpu' | 'memory';
   /** The file of a group that holds its limit. */
   readonly limit: string;
-  /** Shell: the new limit, from `$group` and what the file says now, `$was`. */
+  /** Shell: prints the new limit, from `$group` and the current value, `$was`. */
   readonly lower: string;
-  /** Shell: prints how often the group was held back so far, from `$group`. */
+  /** Shell: prints how often `$group` has been throttled so far. */
   readonly heldBack: string;
 }
 
-/** Takes something from processes by a lower limit of their control groups: nothing is used up, and what others have stays. */
+/** Starves processes by lowering the limit of their cgroups: nothing is consumed, and other processes are unaffected. */
 export const lowersLimit = ({ process, controller, limit, lower, heldBack }: Lowered) => ({
   check: `${findsProcesses(process)}${groupLibrary}
 if [ ! -e "$groups/cgroup.controllers" ] || ! grep -qw ${controller} "$groups/cgroup.controllers"; then
-  echo 'refused: it has no control groups of version 2 for ${controller}; leave process out, to take it from the whole machine'
+  echo 'refused: it has no cgroup v2 controller for ${controller}; remove process to load the whole machine instead'
 elif [ ! -w "$groups/cgroup.subtree_control" ]; then
-  echo 'refused: may not change control groups: log in as root, or as one that sudo asks no password'
+  echo 'refused: not allowed to change cgroups: log in as root, or as a user with passwordless sudo'
 else
   for pid in $(pids); do
     own=$(group_of "$pid")
     [ -e "/proc/$pid" ] || continue
     case $own in
-      / | */session-*.scope | '') echo "refused: $(cat "/proc/$pid/comm") ($pid) has no control group of its own, as a systemd service or a container has" ;;
+      / | */session-*.scope | '') echo "refused: $(cat "/proc/$pid/comm") ($pid) has no cgroup of its own; it must be a systemd service or a container" ;;
     esac
   done
 fi`,
@@ -66,16 +66,16 @@ for path in $(for pid in $(pids); do group_of "$pid"; done | sort -u); do
 done
 [ -s limits ]`,
 
-  // What somebody else has set since stays.
+  // A limit that someone else has set since is kept.
   restore: `${groupLibrary}
 if [ -e limits ]; then
   while read -r count path was; do
     [ -e "$groups$path/${limit}" ] || continue
-    if grep -qxF "$(cat "$groups$path/${limit}")" lowered; then echo "$was" > "$groups$path/${limit}" || exit 1; else echo "somebody has changed $path/${limit}: it stays"; fi
+    if grep -qxF "$(cat "$groups$path/${limit}")" lowered; then echo "$was" > "$groups$path/${limit}" || exit 1; else echo "someone has changed $path/${limit}: left unchanged"; fi
   done < limits
 fi
 take_back ${controller}
-echo 'as much as before'`,
+echo 'the original limit is restored'`,
 
   seen: `${groupLibrary}
 held_back() { ${heldBack}; }
@@ -88,38 +88,35 @@ if [ -e "$d/limits" ]; then
     now=$(held_back 2>/dev/null)
     times=$((times + \${now:-$count} - count))
   done < "$d/limits"
-  if [ "$times" -gt 0 ]; then echo "took it was held back $times times"; else echo 'idle it needs no more than it has'; fi
+  if [ "$times" -gt 0 ]; then echo "took it was throttled $times times"; else echo 'idle it stays below the lowered limit'; fi
 else
-  echo 'not it has as much as before'
+  echo 'not its limit is unchanged'
 fi`,
 });
 
 export interface Load {
   readonly controller: 'cpu' | 'memory';
-  /** Shell: sets `amount`, and fails where there is nothing to take. */
+  /** Shell: sets `amount`, and fails if there is nothing to take. */
   readonly size: string;
-  /** Shell: bounds the load by files in its own control group, `$grouped`. */
+  /** Shell: caps the load through the files of its cgroup, `$grouped`. */
   readonly bounds: string;
-  /** Shell without single quotes: starts processes in the background. `$grouped` is empty where there are no control groups. */
+  /** Shell without single quotes: starts background processes. `$grouped` is empty if there are no cgroups. */
   readonly work: string;
-  /** Shell: says `took …` or `not …` while the process group `$load` is there. */
+  /** Shell: prints `took …` or `not …` while the process group `$load` exists. */
   readonly seen: string;
 }
 
-/** Waits for a condition for five seconds or so, and fails then. */
+/** Waits about five seconds for a condition, then fails. */
 const until = (condition: string): string => `tries=0
 until ${condition}; do
   tries=$((tries + 1))
-  [ "$tries" -lt 50 ] || { echo "in vain: ${condition.replaceAll('"', '')}"; exit 1; }
+  [ "$tries" -lt 50 ] || { echo "timed out waiting for: ${condition.replaceAll('"', '')}"; exit 1; }
   nap
 done`;
 
-/**
- * Takes something from a machine by processes of ours, in a control group of their own that bounds them. Where the machine runs out of
- * memory, the kernel ends them before all others.
- */
+/** Loads a machine with our own processes, in a cgroup that caps them. If the machine runs out of memory, the kernel kills them first. */
 export const loadsMachine = (key: string, { controller, size, bounds, work, seen }: Load) => ({
-  // No shell takes an empty script in brackets.
+  // An empty script in brackets is a syntax error.
   check: ':',
 
   begin: `${groupLibrary}
@@ -146,12 +143,12 @@ ${until('[ -s load ]')}`,
 if [ -e load ]; then kill -KILL "-$(cat load)" 2>/dev/null; fi
 ${until(`rmdir "$groups/${key}" 2>/dev/null || [ ! -e "$groups/${key}" ]`)}
 take_back ${controller}
-echo 'as much as before'`,
+echo 'the load is removed'`,
 
   seen: `load=$(cat "$d/load" 2>/dev/null)
 if [ -n "$load" ] && kill -0 "-$load" 2>/dev/null; then
 ${seen}
 else
-  echo 'not nothing is taken'
+  echo 'not no load is running'
 fi`,
 });

@@ -3,22 +3,22 @@ import { z } from 'zod';
 import { quoted } from '../../../scenarios/shell.ts';
 
 const processShape = {
-  port: z.int().min(1).max(65_535).optional().describe('What listens on this TCP port'),
+  port: z.int().min(1).max(65_535).optional().describe('The process that listens on this TCP port'),
   unit: z.string().min(1).optional().describe('All processes of this systemd unit, such as `etcd.service`'),
-  name: z.string().min(1).optional().describe('All that have this name, as `ps -o comm` shows it'),
+  name: z.string().min(1).optional().describe('All processes with this name, as `ps -o comm` shows it'),
   container: z.string().min(1).optional().describe('All processes of this container, by its name or id in docker, podman or nerdctl'),
 };
 
-/** By which a drill says which processes of a machine it means. */
+/** How a drill selects processes on a machine. */
 export const processSchema = z
   .strictObject(processShape)
   .refine((process) => Object.values(process).filter((value) => value !== undefined).length === 1, { error: 'give one of port, unit, name, container' });
 
-/** Processes on a certain machine. Several machines may be one computer, with an address each. */
+/** Processes on a specific machine. Several machines may be the same computer, each with its own address. */
 export const placedProcessSchema = z.strictObject({ ...processShape, address: z.string().optional() });
 export type ProcessRef = z.output<typeof placedProcessSchema>;
 
-/** How it is told in the id of a target. */
+/** The form used in target ids. */
 export function processText({ port, unit, name, container }: ProcessRef): string {
   return port === undefined ? (unit ?? name ?? `container ${container}`) : `:${port}`;
 }
@@ -28,14 +28,14 @@ export function processWords({ port, unit, name, container }: ProcessRef): strin
   return port === undefined ? (unit ?? name ?? `container ${container}`) : `what listens on port ${port}`;
 }
 
-/** An address as /proc/net has it: each four bytes as one number of the machine, which begins with the last. */
+/** An address in the format of /proc/net: little-endian 32-bit words in hex. */
 function kernelAddress(address: string): string {
   const [head = '', tail = ''] = address.split('::').map((part) => part.split(':').filter(Boolean).map((group) => group.padStart(4, '0')).join(''));
   const hex = isIPv4(address) ? Buffer.from(address.split('.').map(Number)) : Buffer.from(isIPv6(address) ? head.padEnd(32 - tail.length, '0') + tail : '', 'hex');
   return hex.swap32().toString('hex').toUpperCase();
 }
 
-/** Those at the address of the machine; where none is, as behind a translated address, or for all addresses, whatever has the port. */
+/** The processes that listen at the machine's address. If there are none, as with NAT or a wildcard bind, whatever listens on the port. */
 const pidsByPort = (port: number, address = ''): string => `
   inodes=$(cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | awk -v port=":$(printf %04X ${port})" -v own='${kernelAddress(address)}' '
     $4 == "0A" && substr($2, length($2) - 4) == port { any = any " " $10; if (own != "" && substr($2, length($2) - 4 - length(own), length(own)) == own) here = here " " $10 }
@@ -73,8 +73,8 @@ function pidsOf({ port, address, unit, name, container }: ProcessRef): string {
 }
 
 /**
- * Words for scripts about any process. With its start time (field 22 of /proc/<pid>/stat) `is_same` tells it from a later one with its
- * number. One that has ended, and whose parent has not asked how, is still listed, and does not run.
+ * Shell functions for any process. `is_same` uses the start time (field 22 of /proc/<pid>/stat) to detect a reused PID. A zombie is still
+ * listed but does not count as running.
  */
 export const identityLibrary = `
 state_of() { read -r stat 2>/dev/null < "/proc/$1/stat" && stat=\${stat##*) } && echo "\${stat%% *}"; }
@@ -84,7 +84,7 @@ is_same() { [ "$(started "$1")" = "$2" ]; }
 runs() { is_same "$1" "$2" && [ "$(state_of "$1")" != Z ]; }
 unit_of() { sed -n 's|.*/\\([^/]*\\.service\\).*|\\1|p' "/proc/$1/cgroup" 2>/dev/null | head -n 1; }`;
 
-/** Words for scripts about these processes, besides. `processes` prints those that there are now, a line each: number, start time, name. */
+/** Adds shell functions for the selected processes. `processes` prints one line for each: PID, start time, name. */
 export const processLibrary = (process: ProcessRef): string => `${identityLibrary}
 pids() {${pidsOf(process)}
 }
@@ -94,13 +94,13 @@ processes() {
   done 2>/dev/null
 }`;
 
-/** Tells the processes of each of these by its key, as `is: <key> <number>`, a line each. */
+/** Prints `is: <key> <pid>` for each process of each entry. */
 export const tellsProcesses = (all: ReadonlyMap<string, ProcessRef>): string => [...all].map(([key, process]) => `for pid in $(${pidsOf(process)}); do echo "is: ${key} $pid"; done`).join('\n');
 
-/** For a plan: finds them and their systemd `services`, a fact, and refuses where there are none, others own them, or we would cut ourselves off. */
+/** For planning: finds the processes and reports their systemd `services` as a fact. Refuses if there are none, we may not signal them, or we would cut ourselves off. */
 export const findsProcesses = (process: ProcessRef): string => `${processLibrary(process)}
 found=$(processes)
-[ -n "$found" ] || echo ${quoted(`refused: no process is ${processWords(process)}`)}
+[ -n "$found" ] || echo ${quoted(`refused: cannot find ${processWords(process)}`)}
 services=$(if [ -d /run/systemd/system ]; then for pid in $(echo "$found" | cut -d ' ' -f 1); do unit_of "$pid"; done | sort -u; fi)
 [ -z "$services" ] || echo "fact: services" $services
 above=$$
@@ -108,7 +108,7 @@ ours=' '
 while [ "\${above:-0}" -gt 1 ]; do ours="$ours$above "; above=$(parent_of "$above"); done
 processes | while read -r pid since comm; do
   echo "process: $pid $since $comm"
-  [ "$pid" != 1 ] || echo "refused: $comm is the first process there, which the kernel protects from signals"
+  [ "$pid" != 1 ] || echo "refused: $comm is PID 1, which the kernel protects from signals"
   case $ours in *" $pid "*) echo "refused: firedrill itself reaches this machine through $comm ($pid)" ;; esac
-  kill -0 "$pid" 2>/dev/null || [ ! -e "/proc/$pid" ] || echo "refused: may not send signals to $comm ($pid): log in as root, as its user, or as one that sudo asks no password"
+  kill -0 "$pid" 2>/dev/null || [ ! -e "/proc/$pid" ] || echo "refused: not allowed to send signals to $comm ($pid): log in as root, as its user, or as a user with passwordless sudo"
 done`;

@@ -5,13 +5,10 @@ import { MachineUnreachable, type MachineRef, type World } from '../../platform/
 import { planDoors, seenRestarting } from './etcd-sightings.ts';
 import { machineRef } from './machine-change.ts';
 
-/** By instance: its machine, and what its kernel called the boot that it had. */
+/** By instance: its machine and its boot id before the fault. */
 const bootsSchema = z.object({ boots: z.record(z.string(), z.object({ machine: machineRef, boot: z.string() })) });
 
-/**
- * How it will be seen that machines restart, which EC2 calls running all the while: by their etcd members, or by their own word where there is a way
- * onto all of them.
- */
+/** Plans how to verify a reboot, during which EC2 keeps reporting "running": through the machines' etcd members, or by their boot ids if all of them can be reached. */
 export async function planRestarts(targets: readonly Target[], inventory: Inventory, world: World): Promise<Pick<FaultPlan, 'before' | 'unobservable'>> {
   const doors = await planDoors(targets, inventory, world, 'restart');
   if (doors.unobservable === undefined || !world.environment.reach) return doors;
@@ -22,7 +19,7 @@ export async function planRestarts(targets: readonly Target[], inventory: Invent
       return [id, { machine, boot: await bootOf(machine, world) }] as const;
     }),
   );
-  return boots.every(([, { boot }]) => boot !== undefined) ? { before: { boots: Object.fromEntries(boots) } } : { unobservable: `${doors.unobservable}, and not all of them tell by themselves` };
+  return boots.every(([, { boot }]) => boot !== undefined) ? { before: { boots: Object.fromEntries(boots) } } : { unobservable: `${doors.unobservable}, and cannot read the boot id of all of them` };
 }
 
 export async function seenToRestart(plan: FaultPlan, context: ObserveContext): Promise<readonly Sighting[]> {
@@ -32,13 +29,13 @@ export async function seenToRestart(plan: FaultPlan, context: ObserveContext): P
     plan.targets.map(async ({ id, name }) => {
       const { machine, boot } = known.data.boots[id]!;
       const now = await bootOf(machine, context.world, context.signal);
-      if (now === undefined) return { id, took: false, says: `${name} does not tell whether it has restarted` };
+      if (now === undefined) return { id, took: false, says: `could not check whether ${name} has restarted` };
       return { id, took: now !== boot, says: now === boot ? `${name} has not restarted` : `${name} has restarted` };
     }),
   );
 }
 
-/** Undefined while it can't be asked. */
+/** Undefined while the machine can't be reached. */
 async function bootOf(machine: MachineRef, world: World, signal?: AbortSignal): Promise<string | undefined> {
   try {
     const { exitCode, output } = await (await world.machines()).run(machine, 'cat /proc/sys/kernel/random/boot_id', { signal });

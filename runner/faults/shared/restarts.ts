@@ -1,9 +1,8 @@
 /**
- * Words for scripts that tell who starts a process again after a kill; they need those of `processLibrary`. `restarter <pid> <all>` prints
- * who does, where the machine knows of somebody, when all of these processes are killed at once.
+ * Shell functions that find what restarts a killed process; they need `processLibrary`. `restarter <pid> <all>` prints what would, if known,
+ * when all of these processes are killed at once.
  *
- * A unit or a container is started again when its first process has ended, and none of the others. Programs such as tini end with what
- * they have started.
+ * A unit or container is only restarted when its main process exits. Inits such as tini exit with their child.
  */
 const restartLibrary = `
 name_of() { read -r name 2>/dev/null < "/proc/$1/comm" && echo "$name"; }
@@ -38,20 +37,20 @@ by_parent() {
 restarter() { by_container "$1" || by_unit "$1" "$2" || by_parent "$1"; }`;
 
 /**
- * For a plan, after `findsProcesses`: tells who starts them again as the fact `restarter`.
+ * For planning, after `findsProcesses`: reports what restarts them as the fact `restarter`.
  *
- * @param refuses where nobody is known to
+ * @param refuses whether to refuse if nothing is known to
  */
 export const findsRestarters = (refuses: boolean): string => `${restartLibrary}
 all=$(echo $(pids))
 restarters=
 for pid in $all; do
-  # It ends with its parent, and is started with it.
+  # It dies and is restarted with its parent.
   if is_among "$(parent_of "$pid")" "$all"; then continue; fi
   if one=$(restarter "$pid" "$all"); then
     case $restarters in *"$one"*) ;; *) restarters="$restarters\${restarters:+, }$one" ;; esac
   ${refuses ? `else
-    echo "refused: nobody is known to start $(name_of "$pid") ($pid) again; if somebody does, say who with restartedBy"
+    echo "refused: found nothing that would restart $(name_of "$pid") ($pid); if something does, name it with restartedBy"
   ` : ''}fi
 done
 [ -z "$restarters" ] || echo "fact: restarter $restarters"`;

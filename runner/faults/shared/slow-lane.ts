@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib';
 import { quoted } from '../../../scenarios/shell.ts';
 import { findsLines, type PacketEffects } from './packet-rules.ts';
 
-/** How a network is slow. */
+/** The ways in which a network is degraded. */
 export interface Slowness {
   /** Milliseconds. */
   readonly delay?: number | undefined;
@@ -18,12 +18,12 @@ const bytesPerSecond = (bandwidth: string): number => (Number.parseFloat(bandwid
 
 const needsNetem = ({ delay, jitter, duplicates }: Slowness): boolean => (delay ?? jitter ?? duplicates) !== undefined;
 
-/** The number of our own root among the queueing disciplines of a device, in hexadecimal. From 8000 on the kernel gives them out. */
+/** The handle of our root qdisc on a device, in hex. The kernel assigns those from 8000 up. */
 const handleOf = (key: string): string => ((crc32(key) % 0x7000) + 0x100).toString(16);
 
 /**
- * Packets that leave are sorted into lanes by their priority: `:1` is slow, and what goes into `:2` is lost. That is a loss as on a wire,
- * of which the sender isn't told, as it is when nftables drops them. What arrives can only be dropped.
+ * Outgoing packets are sorted into lanes by priority: `:1` is slow and `:2` discards them. As on a real wire, the sender gets no error, which
+ * it would if nftables dropped them. Incoming packets can only be dropped.
  */
 export function slowEffects(key: string, { loss, bandwidth, ...rest }: Slowness): PacketEffects {
   const lost = loss === undefined ? [] : [`numgen random mod 100000 <= ${Math.round(Number.parseFloat(loss) * 1000) - 1} counter`];
@@ -34,11 +34,11 @@ export function slowEffects(key: string, { loss, bandwidth, ...rest }: Slowness)
   };
 }
 
-/** The lanes of a device, as arguments of `tc` behind `dev <device>`. */
+/** The lanes of a device, as `tc` arguments; `@` stands for `dev <device>`. */
 function lanes(key: string, slowness: Slowness): readonly string[] {
   const { delay = 0, jitter, duplicates, bandwidth } = slowness;
   const handle = handleOf(key);
-  // A narrow line has a queue of half a second.
+  // A throttled link queues half a second of traffic.
   const waiting = bandwidth === undefined ? 10_000 : Math.ceil((bytesPerSecond(bandwidth) * (0.5 + delay / 1000)) / 1500) + 10;
   const netem = ['netem limit', waiting, 'delay', `${delay}ms`, jitter && `${jitter}ms`, duplicates && `duplicate ${duplicates}`].filter(Boolean).join(' ');
   return [
@@ -52,18 +52,18 @@ function lanes(key: string, slowness: Slowness): readonly string[] {
 
 const makesLanes = (key: string, slowness: Slowness): string => lanes(key, slowness).map((line) => `tc ${line.replace('@', 'dev "$device"')}`).join(' && ');
 
-/** `own_root` tells the queueing discipline that somebody has given to a device. It would be lost: only the default comes back by itself. */
+/** `own_root` prints a device's custom root qdisc. It would be lost: only the default comes back by itself. */
 const findsOwnRoots = `own_root() { tc qdisc show dev "$1" | sed -n 's/^qdisc \\([a-z_]* [0-9a-f]*:\\) root.*/\\1/p' | grep -v ' 0:'; }`;
-const ownRootWords = '$device has a queueing discipline of its own, $(own_root "$device"), which would be lost; remove it first, with: tc qdisc del dev $device root';
+const ownRootWords = '$device has a custom qdisc, $(own_root "$device"), which would be lost; remove it first, with: tc qdisc del dev $device root';
 
 /**
- * For a plan: whether this can be done there. The kernel is asked in a network of its own, which is gone at once.
+ * For planning: whether the machine supports this. It is tried in a throwaway network namespace.
  *
  * @param instead what can be done without netem
  */
 export const checksLanes = (key: string, slowness: Slowness, instead: string): string => `
 if ! command -v tc > /dev/null; then
-  echo 'refused: there is no tc; install the package iproute2'
+  echo 'refused: tc is missing; install the iproute2 package'
 else
   ${findsLines}
   ${findsOwnRoots}
@@ -72,13 +72,13 @@ else
   done
   if ! unshare -n true 2>/dev/null; then :
   elif ${needsNetem(slowness) ? 'unshare -n tc qdisc add dev lo root netem delay 1ms 2>&1 | grep -q unknown' : 'false'}; then
-    echo 'refused: this kernel has no netem, which delay, jitter and duplicates take; ${instead}'
+    echo 'refused: this kernel has no netem, which delay, jitter and duplicates need; ${instead}'
   elif ! said=$(device=lo unshare -n sh -c ${quoted(makesLanes(key, slowness))} 2>&1); then
-    echo "refused: the kernel lacks what this takes of tc: $(echo "$said" | head -n 1)"
+    echo "refused: the kernel lacks a tc feature that this needs: $(echo "$said" | head -n 1)"
   fi
 fi`;
 
-/** Makes the lanes on each device by which the addresses in the file \`ends\` are reached, or those in the file \`lines\`. */
+/** Creates the lanes on each device that leads to an address in the file `ends`, or that is listed in the file `lines`. */
 export const startsLanes = (key: string, slowness: Slowness, hosts: readonly string[] | undefined): string => `${findsLines}
 ${findsOwnRoots}
 ${hosts ? 'lines_to < ends' : 'cat lines'} > devices
@@ -92,7 +92,7 @@ const ownDevices = (key: string): string => `tc qdisc show | sed -n 's/^qdisc ht
 
 export const endsLanes = (key: string): string => `for device in $(${ownDevices(key)}); do tc qdisc del dev "$device" root || exit 1; done`;
 
-/** Prints how many of the packets that are meant came late, or had to wait for their turn on a narrow line: those of others may share it. */
+/** Prints how many of the matched packets were delayed or queued on a throttled link, which other packets may share. */
 export const countsLate = (key: string): string => `{ nft list table inet ${key} | sed -n 's/.*counter packets \\([0-9]*\\) .* set [0-9a-f]*:1$/meant \\1/p'
 for device in $(${ownDevices(key)}); do
   tc -s qdisc show dev "$device" | awk '

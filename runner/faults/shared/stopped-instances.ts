@@ -4,24 +4,24 @@ import type { FaultContext } from '../../kinds/index.ts';
 import { codeOf } from '../../platform/index.ts';
 import { removeOwnershipTags, restoreAll, taggedByAnother, tagsRecord } from '../../recovery/index.ts';
 
-/** For the undo of what stops machines. */
+/** The undo record of faults that stop machines. */
 export const stoppedRecord = z.strictObject({
   fault: z.string(),
   lastsMs: z.number(),
-  instances: z.array(z.strictObject({ id: z.string(), name: z.string(), /** Its group is to replace it meanwhile. */ replaced: z.literal(true).optional() })),
+  instances: z.array(z.strictObject({ id: z.string(), name: z.string(), /** Its group is expected to replace it. */ replaced: z.literal(true).optional() })),
   marks: tagsRecord,
 });
 type Stopped = z.output<typeof stoppedRecord>;
 
-/** What a stopped machine comes back without; goes behind what is said of its being started again. */
-export const lostByStopping = ', without what was on its instance store, and with another public address unless that is an elastic one';
+/** What a machine loses by being stopped; appended to the text about starting it again. */
+export const lostByStopping = '; instance store data is lost, and the public address changes unless it is an Elastic IP';
 
 const gone: readonly string[] = ['shutting-down', 'terminated'];
 
 /** What a group must be able to do to replace an instance that was stopped. */
 const replacing = ['HealthCheck', 'ReplaceUnhealthy', 'Terminate'];
 
-/** Whether its group replaces an instance that is stopped. What is in standby is there to be stopped and started: its group leaves it alone. */
+/** Whether its group replaces a stopped instance. Groups leave instances in standby alone, as those are meant to be stopped and started. */
 export function isReplaced({ id, group: name }: Instance, { groups }: Inventory): boolean {
   const group = groups.find((one) => one.name === name);
   const isStandby = group?.members.some(({ instanceId, lifecycle }) => instanceId === id && lifecycle === 'Standby');
@@ -29,9 +29,9 @@ export function isReplaced({ id, group: name }: Instance, { groups }: Inventory)
 }
 
 /**
- * Starts instances again, and takes the marks from all that were marked.
+ * Starts instances again, and removes the marks from all marked ones.
  *
- * @param which were stopped; left out: all that were marked
+ * @param which the instances that were stopped; defaults to all marked ones
  * @returns what was done with each
  */
 export async function startAgain({ fault, instances, marks }: Pick<Stopped, 'fault' | 'instances' | 'marks'>, context: FaultContext, which = instances): Promise<string[]> {
@@ -41,13 +41,13 @@ export async function startAgain({ fault, instances, marks }: Pick<Stopped, 'fau
   const called = new Map(which.map(({ id, name }) => [id, name]));
   const said = await restoreAll(context, {
     things: which,
-    otherwise: `not running again: ${which.map(({ name }) => name).join(', ')}`,
+    otherwise: `still not running: ${which.map(({ name }) => name).join(', ')}`,
     steadyMs: 1_000,
     async look() {
       const now = await look(which);
       return which.map(({ id, name, replaced = false }) => {
         const instance = now.find((one) => one.id === id);
-        if (!instance || gone.includes(instance.state)) return { left: `${name} was replaced by its group, or terminated: left as it is`, expected: replaced };
+        if (!instance || gone.includes(instance.state)) return { left: `${name} was replaced by its group, or terminated: left unchanged`, expected: replaced };
         called.set(id, shortName(instance.name));
         const left = taggedByAnother(name, instance.tags, marks?.[id], fault, context);
         if (left !== undefined) return { left };
@@ -58,9 +58,9 @@ export async function startAgain({ fault, instances, marks }: Pick<Stopped, 'fau
       try {
         await ec2.start([id], { signal });
         context.lives?.([id]);
-        return looks === 'ours' ? `started ${called.get(id)}` : `${called.get(id)} runs`;
+        return looks === 'ours' ? `started ${called.get(id)}` : `${called.get(id)} is running`;
       } catch (error) {
-        // Its group was quicker and has terminated it, or it is between two states: the next look tells.
+        // Its group has already terminated it, or it is changing state; the next check will show which.
         if (!['IncorrectInstanceState', 'IncorrectState', 'InvalidInstanceID.NotFound'].includes(codeOf(error))) throw error;
         return undefined;
       }

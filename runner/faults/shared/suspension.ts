@@ -18,10 +18,10 @@ export const processNames = [
   'ScheduledActions',
 ] as const;
 
-/** On each group that we suspend something of. */
+/** Stored on each group in which we suspend processes. */
 const left = z.strictObject({ suspends: z.array(z.string()) });
 
-/** What was suspended where: only what was not suspended before. */
+/** What was suspended in which group, excluding what was already suspended. */
 export const suspensionRecord = z.strictObject({
   fault: z.string(),
   lastsMs: z.number(),
@@ -62,7 +62,7 @@ export function suspensionFromTags(fault: string, things: readonly TaggedResourc
   return { fault, lastsMs: 0, groups: readLeft(things, 'auto-scaling-group', left).map(({ id, left: { suspends } }) => ({ name: id, suspends })) };
 }
 
-/** Tags the groups, then suspends, where that can be undone. */
+/** Checks that the undo is allowed, tags the groups, then suspends. */
 export async function suspend(record: SuspensionRecord, context: InjectContext): Promise<void> {
   const { fault, lastsMs, groups } = record;
   const autoScaling = await context.world.autoScaling();
@@ -83,7 +83,7 @@ export async function suspend(record: SuspensionRecord, context: InjectContext):
   for (const { name, suspends } of changed) await autoScaling.suspend(name, suspends, context.signal);
 }
 
-/** Looks whether the groups tell that these processes are suspended. */
+/** Checks whether the groups report these processes as suspended. */
 export async function seenSuspended({ groups }: SuspensionRecord, processes: readonly string[], { world, signal }: ObserveContext): Promise<Sighting[]> {
   const now = await (await world.autoScaling()).groups({ names: groups.map(({ name }) => name), signal });
   return groups.map(({ name }) => {
@@ -92,7 +92,7 @@ export async function seenSuspended({ groups }: SuspensionRecord, processes: rea
   });
 }
 
-/** The commands that resume what the record says. */
+/** The commands that resume the recorded processes. */
 export function resumeByHand({ groups }: SuspensionRecord, environment: Environment): string[] {
   return groups
     .filter(({ suspends }) => suspends.length > 0)
@@ -101,14 +101,14 @@ export function resumeByHand({ groups }: SuspensionRecord, environment: Environm
     );
 }
 
-/** Resumes what the record says, and removes the tags. */
+/** Resumes the recorded processes and removes the tags. */
 export async function resume({ fault, groups, marks }: SuspensionRecord, context: FaultContext): Promise<string> {
   if (marks && Object.keys(marks).length === 0) return notBegun;
   const { world, signal } = context;
   const autoScaling = await world.autoScaling();
   const changed = groups.filter(({ suspends }) => suspends.length > 0);
   const before = groups.length - changed.length;
-  const untouched = before > 0 ? `; ${before} had it suspended before and were left as they were` : '';
+  const untouched = before > 0 ? `; ${before} already had it suspended and were left unchanged` : '';
   const names = changed.map(({ name }) => name);
   const look = () => autoScaling.groups({ names, signal });
   const said = await restoreAll(context, {
@@ -127,8 +127,8 @@ export async function resume({ fault, groups, marks }: SuspensionRecord, context
     async restore({ name, suspends }, looks) {
       await autoScaling.resume(name, suspends, signal);
       const what = `${suspends.join(', ')} of ${shortName(name)}`;
-      if (looks === 'as before') context.hadEnded?.(`${what} was resumed by somebody else`, { isToldLate: true });
-      return looks === 'ours' ? `resumed ${what}` : `${what} was resumed already`;
+      if (looks === 'as before') context.hadEnded?.(`${what} was resumed by someone else`, { isToldLate: true });
+      return looks === 'ours' ? `resumed ${what}` : `${what} was already resumed`;
     },
   });
   const still = (await look()).filter(({ name, tags }) => taggedByAnother(name, tags, marks?.[name], fault, context) === undefined);

@@ -3,14 +3,14 @@ import { dataVolumes, fewAtOnce, messageOf, shortName, type FaultPlan, type Inst
 import type { InjectContext, ObserveContext, Sighting } from '../../kinds/index.ts';
 import { codeOf, isDenied, type Protection, type World } from '../../platform/index.ts';
 
-/** What a group must be able to do to replace a machine that has ended. */
+/** What a group must be able to do to replace a terminated machine. */
 const replacing = ['Launch', 'Terminate', 'HealthCheck', 'ReplaceUnhealthy'];
 
-/** What the faults have in common that end in TerminateInstances. A kill: there is nothing to undo. */
+/** Shared by the faults that call TerminateInstances. There is nothing to undo. */
 export const termination = {
   permissions: { iam: ['ec2:DescribeInstances', 'ec2:DescribeInstanceAttribute', 'ec2:TerminateInstances'] },
 
-  says(instances: readonly Instance[], { groups, instances: all }: Pick<Inventory, 'groups' | 'instances'>, call = 'TerminateInstances without a shutdown of the system'): string {
+  says(instances: readonly Instance[], { groups, instances: all }: Pick<Inventory, 'groups' | 'instances'>, call = 'TerminateInstances without an OS shutdown'): string {
     // The machines of a group often share its name.
     const isShared = ({ id, name }: Instance): boolean => all.some((other) => other.id !== id && other.name === name && other.state === 'running');
     const names = (some: readonly Instance[]): string => some.map((one) => `${shortName(one.name)}${isShared(one) ? ` ${one.id}` : ''}`).join(', ');
@@ -27,22 +27,22 @@ export const termination = {
     return `kill ${names(instances)} (${call}, not undone: ${healing.join('; ') || heals})`;
   },
 
-  /** Why these can't be terminated, or would take with them what must not go. */
+  /** Why these instances can't be terminated, or would take data with them. */
   async objections(instances: readonly Instance[], world: World): Promise<string[]> {
     return [...(await protectedOnes(instances, ['disableApiTermination', 'disableApiStop'], world)), ...volumesLostToo(instances)];
   },
 
-  /** All in one call. What can't be terminated is spared, and the others die all the same. */
+  /** All in one call. Instances that can't be terminated are spared; the others are still killed. */
   async inject({ targets }: Pick<FaultPlan, 'targets'>, { world, signal, strike, spare }: InjectContext, { shutdown = false } = {}): Promise<void> {
     const ec2 = await world.ec2();
     const kill = (ids: readonly string[]): Promise<readonly string[]> => strike(ids, () => ec2.terminate(ids, { shutdown, signal }));
     const ids = targets.map(({ id }) => id);
     try {
       const before = await kill(ids);
-      if (before.length > 0) spare(before, 'it had ended before');
+      if (before.length > 0) spare(before, 'it was already terminated');
     } catch (error) {
       if (!spares(error)) throw error;
-      // The call fails for all machines of a zone in which one can't be terminated, and has worked for other zones.
+      // If one machine can't be terminated, the call fails for its whole zone but still succeeds for other zones.
       await Promise.all(
         ids.map(async (id) => {
           try {
@@ -56,7 +56,7 @@ export const termination = {
     }
   },
 
-  /** Each through its group, which would end what is protected as well: such a machine is spared here, too. */
+  /** Terminates each through its group. The group would ignore termination protection, so protected machines are spared here. */
   async injectInOrder({ targets }: Pick<FaultPlan, 'targets'>, { world, signal, strike, spare }: InjectContext): Promise<void> {
     const autoScaling = await world.autoScaling();
     const kept = await protectionsOf(targets, ['disableApiTermination', 'disableApiStop'], world);
@@ -67,7 +67,7 @@ export const termination = {
         try {
           await strike([id], () => autoScaling.terminate(id, signal));
         } catch (error) {
-          // Its group has it no more, or ends it already.
+          // It has left its group, or the group is already terminating it.
           if (codeOf(error) !== 'ValidationError') throw error;
           spare([id], messageOf(error));
         }
@@ -78,12 +78,12 @@ export const termination = {
   observe: ({ targets }: Pick<FaultPlan, 'targets'>, context: ObserveContext): Promise<Sighting[]> => observeStates(targets, context),
 } as const;
 
-/** Protected, or gone already. */
+/** Protected, or already gone. */
 function spares(error: unknown): boolean {
   return ['OperationNotPermitted', 'InvalidInstanceID.NotFound'].includes(codeOf(error));
 }
 
-/** Looks which machines run no more. */
+/** Checks which machines are no longer running. */
 export async function observeStates(targets: FaultPlan['targets'], { world, signal }: ObserveContext): Promise<Sighting[]> {
   const machines = targets.filter(({ kind }) => kind === 'instance');
   const now = await (await world.ec2()).instances({ ids: machines.map(({ id }) => id), signal });
@@ -93,7 +93,7 @@ export async function observeStates(targets: FaultPlan['targets'], { world, sign
   });
 }
 
-/** How many are asked about at a time. */
+/** How many requests run in parallel. */
 const atOnce = 5;
 
 const protections: Readonly<Record<Protection, { readonly from: string; readonly lift: string }>> = {
@@ -101,7 +101,7 @@ const protections: Readonly<Record<Protection, { readonly from: string; readonly
   disableApiStop: { from: 'being stopped, and so from termination', lift: '--no-disable-api-stop' },
 };
 
-/** Those that are protected by one of these attributes, with each that protects them. */
+/** Each instance with each of these attributes that protects it. */
 async function protectionsOf<T extends { readonly id: string }>(instances: readonly T[], by: readonly Protection[], world: World): Promise<{ readonly instance: T; readonly protection: Protection }[]> {
   const ec2 = await world.ec2();
   const found: { readonly instance: T; readonly protection: Protection }[] = [];
@@ -110,11 +110,11 @@ async function protectionsOf<T extends { readonly id: string }>(instances: reado
     try {
       if (await ec2.isProtected(question.instance.id, question.protection)) found.push(question);
     } catch (error) {
-      // The machine is gone, or the service doesn't know this protection: the call itself will tell.
+      // The machine is gone, or the service doesn't support this protection; the real call will show.
       if (!codeOf(error).startsWith('Invalid')) throw error;
     }
   });
-  // So it will where nobody may ask.
+  // The same goes if we are not allowed to ask.
   const others = failures.filter((error) => !isDenied(error));
   if (others.length > 0) throw others[0];
   return found;
@@ -124,7 +124,7 @@ async function protectionsOf<T extends { readonly id: string }>(instances: reado
 export async function protectedOnes(instances: readonly Instance[], by: readonly Protection[], world: World): Promise<string[]> {
   return (await protectionsOf(instances, by, world)).map(({ instance: { id, name }, protection }) => {
     const { from, lift } = protections[protection];
-    return `${shortName(name)} is protected from ${from}; select others, or lift it with: aws ec2 modify-instance-attribute --instance-id ${id} ${lift}`;
+    return `${shortName(name)} is protected from ${from}; select other instances, or remove the protection with: aws ec2 modify-instance-attribute --instance-id ${id} ${lift}`;
   });
 }
 
@@ -136,7 +136,7 @@ function volumesLostToo(instances: readonly Instance[]): string[] {
       .map(
         (volume) =>
           `${shortName(instance.name)}: its data volume ${volume.id} (${volume.device}) has DeleteOnTermination: true and would ` +
-          `die with ${instance.id}; set it to false with: aws ec2 modify-instance-attribute --instance-id ${instance.id} ` +
+          `be deleted with ${instance.id}; set it to false with: aws ec2 modify-instance-attribute --instance-id ${instance.id} ` +
           `--block-device-mappings ${quoted(JSON.stringify([{ DeviceName: volume.device, Ebs: { DeleteOnTermination: false } }]))}`,
       ),
   );

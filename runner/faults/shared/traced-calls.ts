@@ -3,7 +3,7 @@ import { quoted } from '../../../scenarios/shell.ts';
 import type { ChangeScripts, ScriptPlace } from './machine-change.ts';
 import { findsProcesses, processLibrary } from './processes.ts';
 
-/** What a process asks of a disk, by the system calls that do it: names that a kernel or a strace doesn't know are left out. */
+/** The system calls behind each kind of disk access. Names that the kernel or strace doesn't know are skipped. */
 const systemCalls = {
   fsync: ['fsync', 'fdatasync', 'sync_file_range'],
   read: ['read', 'readv', 'pread64', 'preadv', 'preadv2'],
@@ -14,8 +14,8 @@ const kinds = Object.keys(systemCalls) as (keyof typeof systemCalls)[];
 
 /** The keys of a drill that say which calls are hit. */
 export const callsShape = {
-  calls: z.array(z.enum(kinds)).min(1).default(['fsync']).describe('Which of its calls: `fsync` also means fdatasync; `read` and `write` count on files only'),
-  oneIn: z.int().min(2).max(65_535).optional().describe('Only every n-th call of each thread, such as `10`; by default all'),
+  calls: z.array(z.enum(kinds)).min(1).default(['fsync']).describe('Which calls to hit: `fsync` includes fdatasync; `read` and `write` only apply to files'),
+  oneIn: z.int().min(2).max(65_535).optional().describe('Only every nth call of each thread, such as `10`; defaults to every call'),
 };
 
 export interface HitCalls {
@@ -23,12 +23,12 @@ export interface HitCalls {
   readonly oneIn?: number | undefined;
 }
 
-/** `fsync and every 10th write`: `every 10th fsync and write` */
+/** `fsync and write`, `one in 10 calls of fsync` */
 export function callWords({ calls, oneIn }: HitCalls): string {
   return `${oneIn === undefined ? '' : `one in ${oneIn} calls of `}${calls.join(' and ')}`;
 }
 
-/** Files that a process opens for a moment, such as one for each request, are gone before strace is told of them. */
+/** Files that a process opens briefly, such as one per request, are closed before strace learns about them. */
 export const missesSomeFiles = ({ calls }: HitCalls): boolean => calls.some((call) => call !== 'fsync');
 
 const tracerLibrary = `
@@ -38,7 +38,7 @@ is_ours() {
   return 1
 }`;
 
-/** Those that processes have open: what has a name and is no device, pipe or socket. */
+/** Lists the processes' open files: anything with a path that is not a device, pipe or socket. */
 const openFiles = `
 open_files() {
   while read -r pid since comm; do
@@ -49,19 +49,19 @@ open_files() {
 }`;
 
 /**
- * Scripts that let \`strace\` tamper with what processes ask of their disk. No other process notices, and when strace ends, however it
- * does, the kernel lets them go on as before. A process that takes the place of one that ended is hit as well, as by a disk.
+ * Scripts that make `strace` tamper with the disk calls of processes. No other process is affected, and however strace exits, the kernel lets
+ * them continue as before. A process that replaces one that exited is hit too, as it would be by a real disk.
  *
- * @param does as strace writes it, such as `error=EIO`
+ * @param does in strace syntax, such as `error=EIO`
  */
 export function tampersWith({ calls, oneIn }: HitCalls, does: string, { process }: ScriptPlace): ChangeScripts {
   const names = calls.flatMap((call) => systemCalls[call].map((name) => `?${name}`)).join(',');
   const onFiles = missesSomeFiles({ calls });
   const library = `${processLibrary(process!)}${tracerLibrary}`;
-  // A call that is still held back has no result yet: a disk may hang for longer than anybody looks.
+  // A call that is still delayed has no result yet: the disk may hang for longer than we watch.
   const hit = `grep -q -e DELAYED -e INJECTED${oneIn === undefined ? " -e '^[^=]*$'" : ''}`;
   const injects = quoted(`inject=${names}:${does}${oneIn === undefined ? '' : `:when=${oneIn}+${oneIn}`}`);
-  // Its log shows no data: raw arguments are numbers. With the folder's own log among the paths, there is one even where no file is open.
+  // The log contains no data, since raw arguments are numbers. Its own path is included so that there is a path filter even if no file is open.
   const keeper = `${library}${openFiles}
 attach() {
   set --
@@ -80,7 +80,7 @@ has_changed() {
       return 1
     fi
   done < processes
-  # Whoever has ended strace wants it to be over.
+  # If someone killed strace, they want the fault to end.
   kill -0 "$strace" 2>/dev/null || exit
   ${onFiles ? 'open_files > found; grep -qvxFf files found' : 'return 1'}
 }
@@ -98,14 +98,14 @@ done`;
     check: `${findsProcesses(process!)}
 ${tracerLibrary}
 if ! command -v strace > /dev/null; then
-  echo 'refused: strace is not installed there; its package has that name'
+  echo 'refused: strace is missing; install the strace package'
 elif ! said=$(strace -qq -o /dev/null -e trace=none -e ${injects} true 2>&1); then
   echo "refused: strace can't do this there: $(echo $said)"
 fi
 processes | while read -r pid since comm; do
-  for tracer in $(tracer_of "$pid"); do echo "refused: $comm ($pid) is traced by $(cat "/proc/$tracer/comm") ($tracer) already"; done
-  # The kernel asks for the same right as for tracing.
-  if ! (: < "/proc/$pid/mem") 2>/dev/null; then echo "refused: may not trace $comm ($pid): log in as root; a container needs the capability SYS_PTRACE"; fi
+  for tracer in $(tracer_of "$pid"); do echo "refused: $comm ($pid) is already traced by $(cat "/proc/$tracer/comm") ($tracer)"; done
+  # This needs the same permission as tracing.
+  if ! (: < "/proc/$pid/mem") 2>/dev/null; then echo "refused: not allowed to trace $comm ($pid): log in as root; a container needs the capability SYS_PTRACE"; fi
 done`,
     begin: `${library}
 processes > processes
@@ -115,7 +115,7 @@ d=$d setsid /bin/sh -c ${quoted(keeper)} < /dev/null > /dev/null 2>&1 &
 echo $! > keeper
 tries=0
 while read -r pid since comm; do
-  # It may crash at its first call, before anybody has seen it traced.
+  # It may crash at its first call, before we see it being traced.
   until is_ours "$pid" || ! runs "$pid" "$since"; do
     tries=$((tries + 1))
     if [ "$tries" = 200 ] || ! kill -0 "$(cat keeper)" 2>/dev/null; then echo "strace can't trace $comm ($pid): $(cat trouble)"; exit 1; fi
@@ -130,19 +130,19 @@ if [ -e keeper ]; then
     while is_ours "$pid"; do
       tries=$((tries + 1))
       if [ "$tries" = 30 ]; then kill -9 -- "-$(cat keeper)"; fi
-      if [ "$tries" = 60 ]; then echo "strace does not let go of $pid"; exit 1; fi
+      if [ "$tries" = 60 ]; then echo "strace does not detach from $pid"; exit 1; fi
       nap
     done
   done
 fi
-echo "strace has let go of $(cut -d ' ' -f 3 processes 2>/dev/null | sort -u | tr '\\n' ' ')"`,
+echo "strace has detached from $(cut -d ' ' -f 3 processes 2>/dev/null | sort -u | tr '\\n' ' ')"`,
     seen: `${library}
 if [ ! -e "$d" ]; then
   for pid in $(pids); do
-    if is_ours "$pid"; then echo "took strace still holds process $pid"; exit; fi
+    if is_ours "$pid"; then echo "took strace is still attached to process $pid"; exit; fi
   done
-  echo 'not nobody traces it'
-elif ! kill -0 "$(cat "$d/keeper")" 2>/dev/null; then echo 'not strace was ended'
+  echo 'not it is not being traced'
+elif ! kill -0 "$(cat "$d/keeper")" 2>/dev/null; then echo 'not strace was killed'
 elif [ -e "$d/hit" ] || ${hit} "$d/calls" 2>/dev/null; then echo 'took calls were hit: ${does}${onFiles ? ', on files that it keeps open' : ''}'
 else echo 'idle no call was hit'; fi`,
   };

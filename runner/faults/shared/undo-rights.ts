@@ -2,11 +2,11 @@ import { exitCodes, ExpectedError, listed, messageOf, shortName } from '../../co
 import { isConflict, isDenied, isGone, isPassing, missingRight } from '../../platform/index.ts';
 
 /**
- * Makes sure that groups can be put back before they are changed. Auto Scaling has no dry run, so the undo itself is tried while all is
- * as it will leave it.
+ * Makes sure that groups can be restored before changing them. Auto Scaling has no dry run, so the real undo is called while it is still a
+ * no-op.
  *
- * @param undo the very call, with which a group stays as it is
- * @param right that it needs, where the service doesn't name the one that is missing
+ * @param undo the actual undo call, which leaves the group unchanged
+ * @param right the permission it needs, in case the service doesn't name the missing one
  * @throws ExpectedError when it is denied
  */
 export async function requireToUndo<T extends { readonly name: string }>(groups: readonly T[], undo: (group: T) => Promise<void>, right: (group: T) => string | Promise<string>): Promise<void> {
@@ -21,7 +21,7 @@ export async function requireToUndo<T extends { readonly name: string }>(groups:
   }
   if (denied.length === 0) return;
   const needs = [...Map.groupBy(denied, (one) => one.needs)].map(([right, groups]) => `${right} for ${listed(groups.map(({ name }) => name), 3)}`);
-  throw new ExpectedError(`refused: its undo needs ${needs.join(' and ')}, which these credentials may not do; grant it, see firedrill permissions`, exitCodes.refused);
+  throw new ExpectedError(`refused: its undo needs ${needs.join(' and ')}, which these credentials lack; grant it, see firedrill permissions`, exitCodes.refused);
 }
 
 /**

@@ -9,11 +9,11 @@ export interface AskInput {
   readonly request: Request;
   readonly timeoutMs: number;
   readonly clock: Clock;
-  /** A moment of the clock on the history's, in milliseconds. */
+  /** Converts a clock time to the history's time, in milliseconds. */
   time(clockMs: number): number;
 }
 
-/** Asks once, and gives the record of what came of it. Never throws, and never takes longer than the deadline. */
+/** Sends one request and returns its record. Never throws, and never exceeds the deadline. */
 export async function ask({ client, store, request, timeoutMs, clock, time }: AskInput): Promise<OperationRecord> {
   const callMs = clock.now();
   try {
@@ -45,12 +45,12 @@ function answerTo(store: EtcdStore, request: Request, timeoutMs: number) {
   }
 }
 
-/** What etcd says before it proposes a request to the others, or when it has found that it can't be applied. */
+/** Errors that etcd returns before proposing a request, or after finding that it can't be applied. */
 const certainlyNot = /too many requests|requested lease not found|lease already exists|required revision|database space exceeded|permission denied|user name is empty|invalid auth token|not capable/;
 
 /**
- * A read that failed had no effect. A write had none when nothing of it was sent, or when etcd says so. All else is not known:
- * also "request timed out" and "leader changed" are said of requests that take effect afterwards.
+ * A failed read had no effect. Neither had a write that was never sent, or that etcd definitely rejected. Anything else is ambiguous: even
+ * requests that fail with "request timed out" or "leader changed" may take effect later.
  */
 export function outcomeOf({ op }: Pick<Request, 'op'>, error: unknown): 'failed' | 'ambiguous' {
   if (op === 'get' || op === 'range') return 'failed';

@@ -9,7 +9,7 @@ export interface ClientInput extends Omit<AskInput, 'request'> {
   record(record: OperationRecord): void;
 }
 
-/** One client: it asks one member, one question at a time, and never the same again. */
+/** One client: it talks to one member, one request at a time, and never retries. */
 export class Client {
   readonly #input: ClientInput;
   readonly #mods = new Map<string, number>();
@@ -21,7 +21,7 @@ export class Client {
     this.#lastRevision = input.firstRevision;
   }
 
-  /** Asks what the chooser draws for it. */
+  /** Sends the next request that the chooser picks. */
   async next(): Promise<OperationRecord> {
     const { chooser, client, clock, firstRevision } = this.#input;
     const memory = { mods: this.#mods, firstRevision, lastRevision: this.#lastRevision, lease: this.#lease };
@@ -41,7 +41,7 @@ export class Client {
     else if (op === 'revoke' || (op === 'put' && record.lease !== undefined && is !== undefined)) this.#lease = undefined;
     else if (op === 'put' && record.lease !== undefined && this.#lease) this.#lease = { ...this.#lease, attached: true };
     if (is !== undefined) return;
-    // An inconsistent member may tell of older ones.
+    // An inconsistent member may report older revisions.
     this.#lastRevision = Math.max(this.#lastRevision, r);
     if (op === 'put') this.#mods.set(record.k, r);
     else if (op === 'delete') this.#mods.set(record.k, 0);

@@ -15,19 +15,19 @@ export interface FinishInput {
   record(record: HistoryRecord): void;
 }
 
-/** How long members and watches get to come as far as the last write. */
+/** How long members and watches get to catch up with the last write. */
 const catchUpMs = 5_000;
 const lookEveryMs = 50;
 const apartMs = 2;
 const askAgainMs = 250;
 
 /**
- * The end of a history: a last write, a read of everything behind it, by a quorum and by each client's member alone, and what
- * each member's store holds at that revision, as one number. What can't be had is left out; the judge says so then.
+ * Ends a history: a last write, then a read of all keys, both linearizable and from each client's own member, and each member's hash at that
+ * revision. Whatever fails is left out, and the judge reports it as missing.
  */
 export async function finish(input: FinishInput): Promise<void> {
   const revision = await lastWrite(input.clients);
-  // What is called in the very instant in which the write returned tells nothing of its effect.
+  // A call made at the very instant the write returned would count as concurrent with it.
   await input.clock.sleep(apartMs);
   await readAll(input.clients);
   if (revision === undefined) return;
@@ -65,11 +65,11 @@ async function hashAll({ members, timeoutMs, clock, time, record }: FinishInput,
   );
 }
 
-/** Undefined while the member is down, or has not come as far. */
+/** Undefined while the member is down or has not reached that revision. */
 async function hashOf(member: EtcdMemberClient, at: number, timeoutMs: number): Promise<Omit<HashRecord, 't'> | undefined> {
   try {
     const { hash, compactRevision } = await member.hash(at, timeoutMs);
-    // Before the first compaction etcd says -1.
+    // Before the first compaction, etcd reports -1.
     return { hash, m: member.name, at, compact: Math.max(0, Number(compactRevision)) };
   } catch (error) {
     if (error instanceof EtcdFailure) return undefined;

@@ -4,7 +4,7 @@ import { ExpectedError, messageOf, type Mask } from '../../core/index.ts';
 import type { JournalSink } from '../../journal/index.ts';
 import type { ProbeContext } from '../../kinds/index.ts';
 
-/** The file of a history in the making. */
+/** Writes a history to its file as it is recorded. */
 export class HistoryWriter {
   readonly #file: JournalSink;
   readonly #mask: Mask;
@@ -20,28 +20,28 @@ export class HistoryWriter {
   }
 
   /**
-   * @param openFile makes a file in the run's folder
-   * @throws ExpectedError when the file can't be made, or is there: a run has one history
+   * @param openFile creates a file in the run's folder
+   * @throws ExpectedError when the file can't be created, or already exists: a run has one history
    */
   static async create(openFile: ProbeContext['openFile'], head: HistoryHead, mask: Mask): Promise<HistoryWriter> {
     let file: JournalSink;
     try {
       file = await openFile(historyFileName);
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'EEXIST') throw new ExpectedError(`${historyFileName} is there already; give a drill one probe of kind etcd-consistency`);
-      throw new ExpectedError(`${historyFileName} can't be made: ${messageOf(error)}`, undefined, { cause: error });
+      if ((error as NodeJS.ErrnoException).code === 'EEXIST') throw new ExpectedError(`${historyFileName} already exists; a drill can only have one etcd-consistency probe`);
+      throw new ExpectedError(`${historyFileName} can't be created: ${messageOf(error)}`, undefined, { cause: error });
     }
     const writer = new HistoryWriter(file, mask);
     writer.#add(head);
     return writer;
   }
 
-  /** It is on its way to disk, not there yet. Never throws. */
+  /** Queues the record; it is not on disk yet on return. Never throws. */
   record(record: HistoryRecord): void {
     this.#add('why' in record ? this.#mask.data(record) : record);
   }
 
-  /** @returns how many lines it has, and their SHA-256; undefined when not all could be written, with the reason in {@link failure} */
+  /** @returns the number of lines and their SHA-256; undefined if a write failed, with the reason in {@link failure} */
   async close(): Promise<{ readonly lines: number; readonly sha256: string } | undefined> {
     await this.#writing;
     await this.#file.close();
@@ -58,7 +58,7 @@ export class HistoryWriter {
     this.#writing = this.#writing.then(() => this.#drain());
   }
 
-  /** Once something could not be written nothing more is: a hole in the middle would look like a violation by etcd. */
+  /** Stops writing after the first failure: a gap in the middle would look like a violation by etcd. */
   async #drain(): Promise<void> {
     const batch = this.#queued.join('');
     this.#queued = [];

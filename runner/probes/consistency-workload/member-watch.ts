@@ -5,7 +5,7 @@ import { EtcdFailure, type EtcdStore } from '../../platform/index.ts';
 export interface MemberWatchInput {
   readonly member: string;
   readonly store: EtcdStore;
-  /** The first revision that it has to tell of. */
+  /** The first revision that the watch must deliver. */
   readonly from: number;
   readonly timeoutMs: number;
   readonly clock: Clock;
@@ -14,10 +14,10 @@ export interface MemberWatchInput {
 }
 
 const openAgainMs = 500;
-/** A watch that is so far behind a write that was acknowledged hangs: a machine that dies says no goodbye. */
+/** A watch that lags this far behind an acknowledged write is stuck: a dying machine doesn't close its connections. */
 const hangsAfterMs = 5_000;
 
-/** A watch on one member that is resumed behind what it has told, whenever it ends or hangs. */
+/** A watch on one member that resumes after its last revision whenever it ends or gets stuck. */
 export class MemberWatch {
   readonly #input: MemberWatchInput;
   readonly #closed = new AbortController();
@@ -34,12 +34,12 @@ export class MemberWatch {
     this.#running = this.#run();
   }
 
-  /** The newest revision that it has told of. */
+  /** The newest revision that it has delivered. */
   get toldUpTo(): number {
     return this.#toldUpTo;
   }
 
-  /** There is a revision that it has to tell of, sooner or later. */
+  /** Notes a revision that the watch must eventually deliver. */
   expect(revision: number): void {
     if (revision <= this.#wanted) return;
     this.#wanted = revision;
@@ -66,7 +66,7 @@ export class MemberWatch {
     }
   }
 
-  /** Watches until it ends, however that is; where it can't be had, at once. */
+  /** Watches until the stream ends for any reason; returns at once if it can't be opened. */
   async #once(): Promise<void> {
     const { store, timeoutMs, clock, time, record, member } = this.#input;
     const { promise: over, resolve } = Promise.withResolvers<void>();

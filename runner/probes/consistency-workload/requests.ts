@@ -1,7 +1,7 @@
 import type { Rng } from '../../core/index.ts';
 import type { Compare, Step } from '../../platform/index.ts';
 
-/** A question to etcd, before it is asked; the keys as those of its record. */
+/** A request to etcd before it is sent, with the same keys as its record. */
 export type Request =
   | { readonly op: 'put'; readonly k: string; readonly v: string; readonly lease?: string }
   | { readonly op: 'get'; readonly k: string; readonly serializable?: true; readonly at?: number }
@@ -11,40 +11,40 @@ export type Request =
   | { readonly op: 'grant'; readonly lease: string; readonly ttl: number }
   | { readonly op: 'revoke'; readonly lease: string };
 
-/** What a client has learned by its own answers. */
+/** What a client has learned from its own responses. */
 export interface Memory {
-  /** By key: the mod_revision that it saw last; 0 for a key that wasn't there. */
+  /** By key: the last mod_revision that it saw; 0 for a missing key. */
   readonly mods: ReadonlyMap<string, number>;
-  /** Of the first answer of all, and the newest one of its own. */
+  /** The revision of the history's first response, and the newest one that this client has seen. */
   readonly firstRevision: number;
   readonly lastRevision: number;
-  /** The lease that it holds, whether its key was put with it, and when it has to be over; undefined while it has none. */
+  /** Its lease, whether its key is attached, and when it must have expired; undefined if it has none. */
   readonly lease: { readonly id: string; readonly attached: boolean; readonly endsAtMs: number } | undefined;
 }
 
 /** All keys begin with letters between these two. */
 export const allKeys = { k: 'k', end: 'm' } as const;
-/** The last write of a workload: who has seen it has seen all. */
+/** The workload's last write: seeing it implies having seen all others. */
 export const fenceKey = 'k-last';
 export const leaseTtlSeconds = 5;
 
-/** How often each is asked for, in relation to the others. */
+/** The relative frequency of each kind of request. */
 const weights = { put: 20, get: 18, serializable: 14, older: 5, delete: 6, compareAndSet: 12, multiKey: 6, range: 6, serializableRange: 5, lease: 8 } as const;
 type Choice = keyof typeof weights;
 const choices = Object.keys(weights) as Choice[];
 const sum = Object.values(weights).reduce((total, weight) => total + weight, 0);
 
 export interface Chooser {
-  /** What a client asks next. */
+  /** A client's next request. */
   next(client: number, memory: Memory, nowMs: number): Request;
-  /** A value that nobody else writes. */
+  /** A unique value. */
   value(client: number): string;
 }
 
 /**
- * Draws what clients ask: each kind of request on few keys, so that they meet. Every value is unique.
+ * Picks the clients' requests: every kind, on few keys so that they conflict. Every value is unique.
  *
- * @param keys how many
+ * @param keys the number of keys
  */
 export function chooser(rng: Rng, keys: number): Chooser {
   let written = 0;
@@ -67,7 +67,7 @@ export function chooser(rng: Rng, keys: number): Chooser {
     const both: Step[] = [['put', first, value(client)], ['put', second, value(client)]];
     return { op: 'txn', compare: [[first, 'mod', '=', mods.get(first) ?? 0]], success: both, failure: [['get', second], ['get', first]] };
   };
-  /** Grants one, puts a key with it, looks at the key, and lets go of it or lets it run out. */
+  /** Grants a lease, attaches a key, reads the key, then revokes the lease or lets it expire. */
   const withLease = (client: number, { lease }: Memory, nowMs: number): Request => {
     const k = `l${client}`;
     if (!lease || nowMs > lease.endsAtMs + leaseTtlSeconds * 1000) return { op: 'grant', lease: String(2 ** 40 + whole(2 ** 40)), ttl: leaseTtlSeconds };

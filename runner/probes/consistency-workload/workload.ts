@@ -7,27 +7,27 @@ import { finish } from './finish.ts';
 import { MemberWatch } from './member-watch.ts';
 import { allKeys, chooser } from './requests.ts';
 
-/** Writes that are timed before the workload begins, at the most: it takes less than a second at any rate. */
+/** The most writes that are timed before the workload starts; at any rate, this takes less than a second. */
 const samplesAlone = 18;
 
 export interface WorkloadInput {
   readonly fleet: EtcdFleet;
-  /** What its keys begin with; nothing may be there. */
+  /** The prefix of its keys, which must be unused. */
   readonly prefix: string;
   readonly clients: number;
   readonly keys: number;
-  /** Of all clients together. */
+  /** The rate of all clients together. */
   readonly perSecond: number;
   readonly timeoutMs: number;
   readonly clock: Clock;
   readonly rng: Rng;
-  /** Makes the place for the records. */
+  /** Creates the sink for the records. */
   begin(head: HistoryHead): Promise<(record: HistoryRecord) => void>;
-  /** Told of each operation as it ends. */
+  /** Called as each operation ends. */
   onOperation(record: OperationRecord): void;
 }
 
-/** Clients that use etcd as services do, and a record of all that they were told. */
+/** Clients that use etcd as services do, and a record of every response. */
 export class Workload {
   readonly #input: WorkloadInput;
   readonly #clients: readonly Client[];
@@ -60,7 +60,7 @@ export class Workload {
     this.#running = Promise.all(this.#clients.map((client, index) => this.#keepAsking(client, index)));
   }
 
-  /** @throws Error when no member tells where the history begins, or there are keys already */
+  /** @throws Error when no member answers the initial read, or keys already exist */
   static async start(input: WorkloadInput): Promise<Workload> {
     const { fleet, clock, prefix, clients, timeoutMs } = input;
     const membersOf = memberOfClient(fleet);
@@ -75,24 +75,24 @@ export class Workload {
         why = first.why ?? '';
         continue;
       }
-      if (first.rows?.length) throw new Error(`there are keys below ${prefix} already`);
+      if (first.rows?.length) throw new Error(`there are already keys under ${prefix}`);
       write(first);
       return new Workload(input, originMs, first.r, write);
     }
-    throw new Error(`no member can be read: ${why}`);
+    throw new Error(`could not read from any member: ${why}`);
   }
 
-  /** Ends it: reads everything, compares the members, and waits for the watches. Never takes longer than some deadlines. */
+  /** Reads everything, compares the members and waits for the watches. Every step has a deadline. */
   async finish(): Promise<void> {
     const { fleet, prefix, timeoutMs, clock } = this.#input;
-    this.#stopping.abort(new Error('the run ends'));
+    this.#stopping.abort(new Error('the run is ending'));
     await this.#running;
     const members = fleet.members.map((member) => ({ member, store: member.store(prefix) }));
     await finish({ clients: this.#clients, watches: this.#watches, members, timeoutMs, clock, time: this.#time, record: this.#record });
     await Promise.all(this.#watches.map((watch) => watch.close()));
   }
 
-  /** At its own pace; a question that took longer delays the next, as there is only one at a time. */
+  /** Keeps its own pace. A slow request delays the next, as only one is in flight at a time. */
   async #keepAsking(client: Client, index: number): Promise<void> {
     const { clock, clients, perSecond } = this.#input;
     const { signal } = this.#stopping;
@@ -105,24 +105,21 @@ export class Workload {
   }
 }
 
-/**
- * What writes take while nothing else of ours is asked: deletions of a key that isn't there, on which etcd agrees as on any
- * other write, and which change nothing. With the first that fails it is over.
- */
+/** Measures write latency without our load, by deleting a missing key: that goes through consensus like any write, but changes nothing. Stops at the first failure. */
 async function writesAlone({ fleet, prefix, perSecond, timeoutMs, clock }: WorkloadInput): Promise<number[]> {
   const membersOf = memberOfClient(fleet);
   const took: number[] = [];
   for (let client = 0; client < Math.min(samplesAlone, perSecond); client += 1) {
     if (client > 0) await clock.sleep(1_000 / perSecond);
     const { t, is } = await ask({ client, store: membersOf(client).store(prefix), request: { op: 'delete', k: allKeys.k }, timeoutMs, clock, time: timeFrom(0) });
-    // The others would take a deadline each.
+    // Each of the others would run into the deadline too.
     if (is !== undefined || t[1] === null) break;
     took.push(Math.round((t[1] - t[0]) * 1_000) / 1_000);
   }
   return took;
 }
 
-/** Clients share the members out among them, in turn. */
+/** Assigns members to clients round-robin. */
 function memberOfClient({ members }: EtcdFleet) {
   return (client: number) => members[client % members.length]!;
 }
@@ -131,7 +128,7 @@ function timeFrom(originMs: number): (clockMs: number) => number {
   return (clockMs) => Math.round((clockMs - originMs) * 1_000) / 1_000;
 }
 
-/** Whether a success has made a revision of its own. */
+/** Whether a successful operation created a new revision. */
 function changed(operation: OperationRecord): boolean {
   if (operation.is !== undefined) return false;
   if (operation.op === 'put') return true;

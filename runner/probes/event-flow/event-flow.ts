@@ -4,34 +4,34 @@ import type { EventLog, Outcome, Sender } from '../../platform/index.ts';
 
 export interface EventFlowInput {
   readonly log: Pick<EventLog, 'publish' | 'inHand'>;
-  /** They are read back from whoever has consumed them. */
+  /** Whether the events are read back from a consumer's output. */
   readonly isConsumed: boolean;
   readonly topic: string;
-  /** What is published, with `{id}` and `{key}` in it. */
+  /** The body to publish, with `{id}` and `{key}` placeholders. */
   readonly text: string;
-  /** What the ids of these events begin with, and no others. */
+  /** The unique prefix of these events' ids. */
   readonly prefix: string;
   readonly keys: number;
-  /** After this long, an event that was acknowledged and hasn't arrived is overdue; in milliseconds. */
+  /** An acknowledged event that hasn't arrived after this long is overdue. */
   readonly overdueMs: number;
-  /** And after this long it is lost. */
+  /** After this long it is lost. */
   readonly lostMs: number;
   readonly clock: Clock;
-  /** Takes what has become of events, a few times in a second. */
+  /** Receives the outcomes of events, a few times per second. */
   record(fates: EventFates): void;
 }
 
 const recordEveryMs = 250;
 const lookEveryMs = 20;
-/** What is on its way when the run ends has arrived by then, if all is well. */
+/** Events in flight at the end of the run normally arrive within this time. */
 const soonMs = 1_000;
 
-/** Numbered events on their way, from publishing until they are read back. The event with the number n has the key n modulo `keys`. */
+/** Tracks numbered events from publishing until they are read back. Event n has the key n modulo `keys`. */
 export class EventFlow {
   readonly #input: EventFlowInput;
-  /** Published, and not heard of yet: when each was sent. */
+  /** Published but not yet acknowledged: when each was sent. */
   readonly #sent = new Map<number, number>();
-  /** Acknowledged, and not arrived yet: when that was, the oldest first. */
+  /** Acknowledged but not yet arrived: when each was acknowledged, oldest first. */
   readonly #owed = new Map<number, number>();
   /** Arrived before the acknowledgement did. */
   readonly #early = new Set<number>();
@@ -48,7 +48,7 @@ export class EventFlow {
     this.#input = input;
   }
 
-  /** Publishes the next event each time. What comes after a request was given up still counts for the event. */
+  /** Each send publishes the next event. A response after the request was abandoned still counts for the event. */
   readonly sender: Sender = {
     send: (done) => {
       let isOver = false;
@@ -58,7 +58,7 @@ export class EventFlow {
     close: () => {},
   };
 
-  /** Takes what was read back: events of others are none of ours. */
+  /** Takes an event that was read back, ignoring those that aren't ours. */
   arrived(text: string): void {
     const { prefix, keys, clock } = this.#input;
     const at = text.indexOf(prefix);
@@ -72,7 +72,7 @@ export class EventFlow {
     this.#recordSoon();
   }
 
-  /** Whether events come through, as far as that is known now. What is lost won't come, and is no sign of that. */
+  /** Whether events are getting through right now. Lost events will never arrive, so they don't count here. */
   delivery(): Answer {
     const { overdueMs, lostMs, keys, clock } = this.#input;
     const nowMs = clock.now();
@@ -81,13 +81,10 @@ export class EventFlow {
       const isLost = nowMs - ackedMs > lostMs && this.#newest[n % keys]! > n;
       if (!isLost) return { value: 'bad', why: 'events are overdue' };
     }
-    return nowMs - this.#lastArrivalMs <= overdueMs ? { value: 'good' } : { value: 'unknown', why: 'no event is on its way' };
+    return nowMs - this.#lastArrivalMs <= overdueMs ? { value: 'good' } : { value: 'unknown', why: 'no events are in flight' };
   }
 
-  /**
-   * Waits for all that was acknowledged, and no longer than it takes to call it lost. Where something is missing, one more event of
-   * each key tells whether anybody reads at all.
-   */
+  /** Waits for all acknowledged events, at most until they count as lost. If any are missing, one more event per key shows whether anything is consuming at all. */
   async finish(): Promise<void> {
     const { keys, lostMs, clock, log, isConsumed } = this.#input;
     const untilMs = Math.max(clock.now(), this.#lastAckMs) + lostMs;
@@ -97,7 +94,7 @@ export class EventFlow {
       await this.#until(() => this.#owed.size === 0, untilMs);
     }
     const readUntilMs = clock.now();
-    // Who may not look takes what is missing for lost.
+    // If we can't check, missing events count as lost.
     const inHand = isConsumed && this.#owed.size > 0 ? await withDeadline(clock, soonMs, 'the log', () => log.inHand()).catch(() => undefined) : undefined;
     for (const [n, sentMs] of this.#sent) this.#published.push(n, sentMs, -1);
     this.#sent.clear();
@@ -113,7 +110,7 @@ export class EventFlow {
     this.#sent.set(n, sentMs);
     log.publish({ topic, key, text: text.replaceAll('{id}', `${prefix}${n}`).replaceAll('{key}', key) }, (why) => {
       const nowMs = clock.now();
-      // What the end of the run has written down already.
+      // Already recorded at the end of the run.
       if (!this.#sent.delete(n)) return;
       this.#published.push(n, sentMs, why === undefined ? nowMs - sentMs : -1);
       const isHere = this.#early.delete(n);

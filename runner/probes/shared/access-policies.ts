@@ -2,21 +2,21 @@ import { shortName, type Instance } from '../../core/index.ts';
 import { codeOf, type World } from '../../platform/index.ts';
 import { flatFields } from './flat-fields.ts';
 
-/** What there is, each with the values of its fields. */
+/** Resources by name, each with the values of its fields. */
 export type Things = ReadonlyMap<string, Readonly<Record<string, string>>>;
 
 const profileName = (arn: string | undefined): string => arn?.split('/').at(-1) ?? 'none';
 
 /**
- * Reads what machines may do: by the roles of the instance profiles that they have at the start, and which profile each has.
+ * Reads the machines' permissions: the roles of the instance profiles that they had at the start, and which profile each has now.
  *
- * @param machines those that are there now; of one that is down, what was known stays
+ * @param machines the current machines; one that is down keeps its last known state
  */
 export function readerOfRoles(world: World, machines: () => readonly Instance[]): (signal?: AbortSignal) => Promise<Things> {
   const worn = new Map<string, string>();
   let profiles: readonly string[] | undefined;
   return async (signal) => {
-    // What replaces a machine may be called otherwise, but is of the same group.
+    // A replacement may have a different name, but is in the same group.
     for (const [name, alike] of Map.groupBy(machines(), ({ group, name: own }) => shortName(group ?? own))) {
       worn.set(name, [...new Set(alike.map(({ profile }) => profileName(profile)))].sort().join(' and '));
     }

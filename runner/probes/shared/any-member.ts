@@ -4,58 +4,58 @@ import type { EtcdMemberClient } from '../../platform/index.ts';
 import type { OwnKeys } from './etcd-keys.ts';
 import { Patience } from './patience.ts';
 
-/** Keys that are written to in turn, so that no single one is a bottleneck. */
+/** Writes rotate over this many keys, so that no single one is a bottleneck. */
 const keyCount = 16;
 /**
- * How long members have that are asked because others are late. What they keep waiting is given up then: thousands of writes that
- * are answered at once would hold up who reads them, just when etcd is back.
+ * The timeout for extra attempts made because another member is late. Without it, thousands of queued writes would be answered at once and
+ * swamp the reader just as etcd comes back.
  */
 const besideMs = 200;
-/** While nobody answers, each member is asked again this often at the most, and all of them together once in {@link shareMs}. */
+/** While no member answers, the shortest retry interval per member; across all members, at most one retry per {@link shareMs}. */
 const leastAgainMs = 10;
 const shareMs = 2;
-/** By then what had come before members were asked has been read. */
+/** The time it takes to read answers that arrived before the members were asked. */
 const readMs = 1;
-/** How many more are asked for each question, on the average, as an answer is late. */
+/** The average number of extra attempts per check caused by late answers. */
 const mostBeside = 0.4;
-/** So few answers are later than what is sure to be late. */
+/** The share of answers that are slower than the "definitely late" threshold. */
 const sureShare = 0.05;
-/** When all were asked is kept for so many times. */
+/** How many times of asking all members are remembered. */
 const keptTimes = 20;
 
 interface Question {
   readonly startMs: number;
-  /** Who is asked first, counted on from the first member. */
+  /** The index of the member that is asked first. */
   readonly first: number;
   readonly resolve: (answer: Answer) => void;
   readonly whys: string[];
   tries: number;
-  /** It waits for longer than usual. */
+  /** It has been waiting longer than usual. */
   isLate: boolean;
   takeBack: () => void;
 }
 
 interface Written {
   readonly atMs: number;
-  /** When all members had last been asked before, so long ago that an answer would have come. */
+  /** The last earlier time when all members were asked, long enough ago that an answer would have arrived. */
   readonly askedMs: number;
 }
 
 /**
- * Writes as a client does that fails over, starting with another member each time. With `hedgeMs`, it asks the next one after so long.
- * Without, it asks all as soon as an answer is later than usual, and again and again until somebody answers. That is the answer to all
- * questions that are late: as if each of them had been tried again.
+ * Writes like a client that fails over, starting with a different member each time. With `hedgeMs`, it tries the next member after that long.
+ * Without it, it tries all members as soon as an answer is later than usual, and keeps retrying until one answers. That answer settles all
+ * late checks, as if each had been retried.
  */
 export function throughAnyMember(members: readonly EtcdMemberClient[], keys: OwnKeys, hedgeMs: number | undefined, { run, timeoutMs, clock }: ProbeContext): ProbeStream['ask'] {
   const patience = new Patience(clock, mostBeside / Math.max(1, members.length - 1));
   const sure = new Patience(clock, sureShare);
-  /** Since when a member owes an answer. */
+  /** Since when each member has had an unanswered request. */
   const owesSinceMs = new Map<EtcdMemberClient, number>();
   const isSilent = (member: EtcdMemberClient): boolean => clock.now() - (owesSinceMs.get(member) ?? Infinity) > patience.ms;
-  /** Without an answer, in the order of asking. */
+  /** Unanswered checks, oldest first. */
   const open = new Set<Question>();
   let turn = 0;
-  /** When all members were asked, the last time last; when somebody last answered. */
+  /** The times when all members were asked, oldest first; and when any last answered. */
   const askedMs: number[] = [];
   let heardMs = -Infinity;
   const lastAsked = (byMs = Infinity): number => askedMs.findLast((ms) => ms <= byMs) ?? -Infinity;
@@ -100,7 +100,7 @@ export function throughAnyMember(members: readonly EtcdMemberClient[], keys: Own
       if (!open.has(question)) return;
       question.whys.push(messageOf(error));
       if (question.whys.length === members.length) finish(question, { value: 'bad', why: mostFrequent(question.whys), detail: { tries: question.tries } });
-      // Where the next has been asked already, its own patience goes on.
+      // If the next member has already been asked, its own timer keeps running.
       else if (attempt === question.tries) askOn();
     };
     const write = (member: EtcdMemberClient, leftMs: number): void => {
@@ -108,14 +108,14 @@ export function throughAnyMember(members: readonly EtcdMemberClient[], keys: Own
       const forMs = hedgeMs === undefined && attempt > 1 ? Math.min(besideMs, leftMs) : leftMs + slackMs;
       const untilMs = clock.now() + forMs;
       put(member, question, forMs).catch((error: unknown) => {
-        // Whose time is over has not said no.
+        // A timeout is not a rejection.
         if (clock.now() < untilMs) failed(attempt, error);
       });
     };
-    /** Asks the next in turn, and one more for each that is silent anyway. */
+    /** Asks the next member, and one more for each that is already known to be silent. */
     const askOn = (): void => {
       const leftMs = startMs + timeoutMs - clock.now();
-      // Where all have been asked, they are asked again in time.
+      // Once all have been asked, the retry timer takes over.
       if (!open.has(question) || signal.aborted || leftMs <= 0 || question.tries === members.length) return;
       question.takeBack();
       for (let isEnough = false; !isEnough && question.tries < members.length; ) {
@@ -140,7 +140,7 @@ export function throughAnyMember(members: readonly EtcdMemberClient[], keys: Own
       question.takeBack = clock.schedule(clock.now() + againMs(), askAgain);
     };
     const askAgain = (): void => {
-      // Whoever was asked later does.
+      // Only the newest check retries.
       if (question.first !== turn - 1 || signal.aborted || clock.now() - startMs > timeoutMs) return;
       for (const member of members) put(member, question, besideMs).catch(ignore);
       askedAll();
@@ -153,7 +153,7 @@ export function throughAnyMember(members: readonly EtcdMemberClient[], keys: Own
     open.add(question);
     const justMs = lastAsked();
     if (justMs > heardMs && startMs - justMs < againMs() / 2) {
-      // All have just been asked, and nobody has answered yet.
+      // All members have just been asked, and none has answered yet.
       write(members[question.first % members.length]!, timeoutMs);
       question.isLate = true;
       question.takeBack = clock.schedule(justMs + againMs(), askAgain);
@@ -162,7 +162,7 @@ export function throughAnyMember(members: readonly EtcdMemberClient[], keys: Own
   };
 }
 
-/** Who says no, or nothing, has done so before. */
+/** A failed retry adds nothing: the member has already failed or timed out. */
 function ignore(): void {}
 
 function mostFrequent(whys: readonly string[]): string {

@@ -2,34 +2,34 @@ import { open, readdir, stat } from 'node:fs/promises';
 import { basename, dirname, extname, join } from 'node:path';
 import { linesOf } from '../../platform/index.ts';
 
-/** A Kubernetes audit log that is read while it is written. */
+/** A Kubernetes audit log that is read as it grows. */
 export interface AuditLog {
   /**
-   * Reads what has come.
+   * Reads what has been appended.
    *
-   * @returns the `auditID`s of all events so far that are of the run
+   * @returns the `auditID`s of all of the run's events so far
    * @throws when a file can't be read
    */
   read(signal: AbortSignal): Promise<ReadonlySet<string>>;
 }
 
 /**
- * Follows an audit log from its present end. What is put aside and begun anew is followed too: in a folder all files that end
- * in `.log`, beside a file those that the API server names after it (`audit-<time>.log`).
+ * Follows an audit log from its current end, across rotations: in a folder, all files that end in `.log`; for a file, also those that the API
+ * server names after it (`audit-<time>.log`).
  *
- * @param mark what the user agent of the run's calls holds; other events are passed over
+ * @param mark a string in the user agent of the run's calls; other events are skipped
  * @throws when it can't be read
  */
 export async function followAuditLog(path: string, mark: string): Promise<AuditLog> {
   const found = new Set<string>();
-  /** How far each file was read, by device and inode: its name changes when it is put aside. */
+  /** How far each file has been read, by device and inode, since rotation renames it. */
   const readTo = new Map<string, number>();
   for (const file of await filesOf(path)) readTo.set(file.key, file.size);
   return {
     async read(signal) {
       for (const { name, key, size } of await filesOf(path)) {
         const known = readTo.get(key) ?? 0;
-        // One that has shrunk was emptied in place.
+        // A file that has shrunk was truncated in place.
         const from = known > size ? 0 : known;
         if (from === size) continue;
         readTo.set(key, from + (await readEvents(name, from, size, signal, (line) => takeEvent(line, mark, found))));
@@ -61,7 +61,7 @@ async function filesOf(path: string): Promise<LogFile[]> {
   return files.filter((file) => file !== undefined);
 }
 
-/** Undefined when it was removed since it was listed. */
+/** Undefined if it was removed after being listed. */
 async function lookAtFile(name: string): Promise<LogFile | undefined> {
   try {
     const { dev, ino, size } = await stat(name);
@@ -72,7 +72,7 @@ async function lookAtFile(name: string): Promise<LogFile | undefined> {
   }
 }
 
-/** @returns how many bytes were whole lines: the rest is read again when it is whole */
+/** @returns the number of bytes in complete lines; a partial line is read again later */
 async function readEvents(name: string, from: number, to: number, signal: AbortSignal, take: (line: string) => void): Promise<number> {
   const file = await open(name);
   try {

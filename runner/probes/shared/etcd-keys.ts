@@ -3,23 +3,23 @@ import { messageOf, type Clock } from '../../core/index.ts';
 import type { Probe, ProbeContext } from '../../kinds/index.ts';
 import type { EtcdFleet, EtcdMemberClient } from '../../platform/index.ts';
 
-/** How long the members are waited for before the first question, in milliseconds. */
+/** How long to wait for connections to the members before the first check. */
 export const dialTimeoutMs = 3000;
 const cleanTimeoutMs = 2000;
-/** Members that are asked to clean up before that is given up. */
+/** How many members are tried for the cleanup before giving up. */
 const cleanTries = 4;
 
-/** A place in etcd for what a probe writes: all below one folder, which is removed at its end, or by whoever recovers the run. */
+/** A key prefix in etcd for everything that a probe writes. It is deleted when the probe closes, or when the run is recovered. */
 export interface OwnFolder {
-  /** What its keys begin with. */
+  /** The prefix of its keys. */
   readonly prefix: string;
-  /** Removes them, as well as it can, and writes down whether it could. */
+  /** Deletes the keys if possible, and records whether that worked. */
   clean(): Promise<void>;
-  /** In the place of that where nothing was written. */
+  /** Call this instead of `clean` if nothing was written. */
   unused(): void;
 }
 
-/** Resolves when it is written down what will be left there. */
+/** Resolves once the prefix is recorded in the journal. */
 export async function ownFolder(fleet: EtcdFleet, { world, run, name, note, leaves }: Pick<ProbeContext, 'world' | 'run' | 'name' | 'note' | 'leaves'>): Promise<OwnFolder> {
   const prefix = `${world.environment.etcd?.prefix ?? ''}${run.id}/${name}/`;
   const cleaned = await leaves(`keys below ${prefix} in etcd`, { prefix });
@@ -38,7 +38,7 @@ export async function ownFolder(fleet: EtcdFleet, { world, run, name, note, leav
   };
 }
 
-/** How a probe that has a folder of its own says what to do about it when the process has died. */
+/** The undo of a probe with its own prefix, for when the process has died. */
 export const folderUndo: Required<Pick<Probe, 'undo' | 'byHand'>> = {
   async undo({ prefix }, { world }) {
     const fleet = await world.etcd();
@@ -49,12 +49,12 @@ export const folderUndo: Required<Pick<Probe, 'undo' | 'byHand'>> = {
   byHand: ({ prefix }) => [`etcdctl del --prefix ${quoted(String(prefix))}`],
 };
 
-/** A probe's own keys, one by one. */
+/** Writes individual keys under a probe's prefix. */
 export interface OwnKeys {
   readonly folder: string;
   /** As {@link EtcdMemberClient.put}; `key` is the part below the folder. */
   put(member: EtcdMemberClient, key: string, value: string, timeoutMs: number): Promise<void>;
-  /** Removes them again, as well as it can, once no write is under way that could bring one back. */
+  /** Deletes the keys if possible, once no write is in flight that could bring one back. */
   close(): Promise<void>;
 }
 
@@ -77,9 +77,9 @@ export async function ownKeys(fleet: EtcdFleet, context: Parameters<typeof ownFo
 }
 
 /**
- * Deletes all keys that begin so; a few members are asked, one after another.
+ * Deletes all keys with this prefix, trying a few members in turn.
  *
- * @throws Error with what each of them said
+ * @throws Error with each member's error
  */
 async function deleteBelow({ members }: EtcdFleet, prefix: string): Promise<void> {
   const whys: string[] = [];
@@ -95,18 +95,18 @@ async function deleteBelow({ members }: EtcdFleet, prefix: string): Promise<void
 
 export interface Failover {
   readonly members: readonly EtcdMemberClient[];
-  /** Who is asked first; then the others in turn. */
+  /** The index of the member to ask first; the others follow in turn. */
   readonly first: number;
-  /** How long a member may be silent before the next is asked as well. */
+  /** How long to wait for a member before also asking the next. */
   readonly hedgeMs: number;
   readonly timeoutMs: number;
   readonly clock: Clock;
 }
 
 /**
- * Asks as a client with failover does: one member, then the next when that fails or is silent, until one answers.
+ * Asks like a client with failover: one member, then the next if that fails or is silent, until one answers.
  *
- * @throws Error with the reason of the last that failed, when all have or the time is over
+ * @throws Error with the last failure, when all have failed or time is up
  */
 export function askAny<T>({ members, first, hedgeMs, timeoutMs, clock }: Failover, ask: (member: EtcdMemberClient, leftMs: number) => Promise<T>): Promise<T> {
   const deadlineMs = clock.now() + timeoutMs;

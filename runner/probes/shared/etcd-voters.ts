@@ -2,28 +2,28 @@ import { ExpectedError, messageOf, type Clock } from '../../core/index.ts';
 import type { ProbeContext } from '../../kinds/index.ts';
 import { askMembership, EtcdFailure, isEndpointOf, type EtcdListed, type EtcdMemberClient, type EtcdSelf } from '../../platform/index.ts';
 
-/** A member with a vote, by the live member list. */
+/** A voting member, according to the live member list. */
 export interface Voter {
   readonly id: string;
   readonly name: string;
-  /** Undefined when the environment file has no endpoint for it: then it can't be asked. */
+  /** Undefined if the environment file has no endpoint for it, in which case it can't be asked. */
   readonly client: EtcdMemberClient | undefined;
 }
 
-/** A member's own word, checked to be that of the member that is meant. */
+/** A member's own status, verified to come from the expected member. */
 export interface VoterAnswer {
   readonly voter: Voter;
   readonly status: EtcdSelf | undefined;
   /** Why there is no status. */
   readonly why: string;
-  /** Somebody answers in its place: waiting won't bring it back. */
+  /** A different member answers at its endpoint: waiting won't bring it back. */
   readonly isReplaced?: true;
 }
 
-/** The list is asked for again after this time, in milliseconds. */
+/** How often the member list is refreshed. */
 const refreshMs = 5000;
 
-/** The voters as the members tell them, kept while none can. Learners have no vote. */
+/** The voters as the members report them; the last list is kept while none answers. Learners are not voters. */
 export class EtcdVoters {
   readonly #world: ProbeContext['world'];
   readonly #clock: Clock;
@@ -38,19 +38,19 @@ export class EtcdVoters {
     this.#askedMs = clock.now();
   }
 
-  /** @throws ExpectedError when no member tells the list, or none of the voters has an endpoint */
+  /** @throws ExpectedError when no member returns the list, or no voter has an endpoint */
   static async open({ world, clock, name }: Pick<ProbeContext, 'world' | 'clock' | 'name'>): Promise<EtcdVoters> {
     const voters = new EtcdVoters(world, clock);
     try {
       await voters.#refresh();
     } catch (error) {
-      throw new ExpectedError(`probe ${name}: no etcd member tells the member list (${messageOf(error)})`, undefined, { cause: error });
+      throw new ExpectedError(`probe ${name}: no etcd member returned the member list (${messageOf(error)})`, undefined, { cause: error });
     }
     if (voters.now().some((voter) => voter.client)) return voters;
-    throw new ExpectedError(`probe ${name}: none of the environment file's etcd.endpoints is a member with a vote`);
+    throw new ExpectedError(`probe ${name}: none of the environment file's etcd.endpoints is a voting member`);
   }
 
-  /** The voters now. Asks for the list again when it is old, without waiting for it. */
+  /** The current voters. Refreshes an old list in the background. */
   now(): readonly Voter[] {
     if (this.#clock.now() - this.#askedMs > refreshMs && !this.#refreshing) {
       this.#refreshing = true;
@@ -60,7 +60,7 @@ export class EtcdVoters {
           this.#refreshing = false;
         },
         () => {
-          // Nobody tells it now: the list stays as it was.
+          // No member answers: keep the old list.
           this.#refreshing = false;
         },
       );
@@ -71,7 +71,7 @@ export class EtcdVoters {
   async #refresh(): Promise<void> {
     const { clusterId, listed, asked } = await askMembership(this.#world);
     const known = new Map(this.#voters.map(({ id, client }) => [id, client]));
-    // A member's own word comes first, also an earlier one: the addresses that they give to clients may be others.
+    // Prefer what a member said about itself, even earlier: its advertised client URLs may differ from our endpoints.
     const clientOf = (member: EtcdListed): EtcdMemberClient | undefined =>
       asked.find(({ status }) => status?.memberId === member.id)?.client ?? known.get(member.id) ?? asked.find(({ client }) => isEndpointOf(member, client))?.client;
     this.#clusterId = clusterId;
@@ -84,13 +84,13 @@ export class EtcdVoters {
       .sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
   }
 
-  /** Asks one voter. Never throws: no answer is an answer too. */
+  /** Asks one voter. Never throws: no answer is a result too. */
   async ask(voter: Voter, timeoutMs: number): Promise<VoterAnswer> {
     if (!voter.client) return { voter, status: undefined, why: 'no endpoint' };
     try {
       const status = await voter.client.status(timeoutMs);
       const isIt = status.memberId === voter.id && status.clusterId === this.#clusterId;
-      return isIt ? { voter, status, why: '' } : { voter, status: undefined, why: 'another member answers in its place', isReplaced: true };
+      return isIt ? { voter, status, why: '' } : { voter, status: undefined, why: 'a different member answers at its endpoint', isReplaced: true };
     } catch (error) {
       return { voter, status: undefined, why: messageOf(error), ...(error instanceof EtcdFailure && error.clusterId !== undefined && { isReplaced: true }) };
     }

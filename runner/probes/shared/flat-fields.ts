@@ -1,4 +1,4 @@
-/** An object's values by their paths, such as `spec.ingress[0].ports[0].port`; a list or an object that is empty has a path too. */
+/** An object's values by path, such as `spec.ingress[0].ports[0].port`; empty lists and objects get a path too. */
 export function flatFields(value: unknown, path = ''): Record<string, string> {
   if (value === undefined) return {};
   if (typeof value !== 'object' || value === null) return { [path]: String(value) };

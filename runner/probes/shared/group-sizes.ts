@@ -2,22 +2,22 @@ import { shortName, type Group } from '../../core/index.ts';
 import type { ProbeContext } from '../../kinds/index.ts';
 import type { Activity } from '../../platform/index.ts';
 
-/** AWS names who has changed a size some seconds later, if at all. */
+/** AWS reports who changed a size a few seconds later, if at all. */
 const namedWithinMs = 10_000;
 
 interface Size {
   /** Before the faults. */
   readonly first: number;
   wanted: number;
-  /** What a command of the drill has made of it. */
+  /** The size that a command of the drill set. */
   ours?: number | undefined;
-  /** What somebody else has made of it, as long as nobody was told. */
+  /** A change by someone else that has not been noted in the journal yet. */
   untold?: { readonly from: number; readonly sinceMs: number } | undefined;
 }
 
 /**
- * How large Auto Scaling Groups are to be: as before the faults, or as an autoscaler or a person has made them since, who is named in the
- * journal. What a command of the drill makes of them doesn't count.
+ * The expected sizes of Auto Scaling Groups: as before the faults, or as an autoscaler or a person has set them since, which is noted in the
+ * journal. Changes made by a command of the drill don't count.
  */
 export class GroupSizes {
   readonly #context: Pick<ProbeContext, 'clock' | 'note' | 'inForce'>;
@@ -27,7 +27,7 @@ export class GroupSizes {
     this.#context = context;
   }
 
-  /** @param activities those that Auto Scaling has told of lately */
+  /** @param activities the recent scaling activities */
   saw(groups: readonly Group[], activities: readonly Activity[]): void {
     const { clock, inForce } = this.#context;
     const isOurs = inForce('command')?.some(({ toMs }) => toMs === Infinity) ?? false;
@@ -48,7 +48,7 @@ export class GroupSizes {
     return this.#sizes.get(name)?.wanted ?? desired;
   }
 
-  /** How many fewer somebody else wants than before the faults. */
+  /** By how much someone else has scaled the group down since before the faults. */
   fewer(group: string): number {
     const { first = 0, wanted = 0 } = this.#sizes.get(group) ?? {};
     return Math.max(0, first - wanted);
@@ -58,7 +58,7 @@ export class GroupSizes {
     const who = whoSet(size.wanted, activities.filter(({ group }) => group === name));
     if (who === undefined && this.#context.clock.now() < sinceMs + namedWithinMs) return;
     size.untold = undefined;
-    this.#context.note(`${shortName(name)} wanted ${from}, and wants ${size.wanted} since ${who ?? 'somebody whom AWS does not name'} has changed it: that counts from now on`);
+    this.#context.note(`the desired capacity of ${shortName(name)} went from ${from} to ${size.wanted} (cause: ${who ?? 'not reported by AWS'}); using the new value from now on`);
   }
 }
 

@@ -1,29 +1,29 @@
 import { quoted } from '../../../scenarios/shell.ts';
 
 
-/** The far end of a connection: who it is for people, and the address or the name by which it is tried. */
+/** The far end of a connection: its display name, and the address or host name to connect to. */
 export interface FarEnd {
   readonly name: string;
   readonly host: string;
   readonly port: number;
 }
 
-/** What trying connections from one place has found. */
+/** The result of trying connections from one place. */
 export interface Knocked {
-  /** Those that could be made. */
+  /** The connections that succeeded. */
   readonly open: readonly FarEnd[];
-  /** Why it can't be told of one of the others; undefined when it can of all. */
+  /** Why the result of one of the others is unknown; undefined if all are known. */
   readonly doubt: string | undefined;
 }
 
-/** How long a connection may take to be made: a lost packet is sent again after a second, and a busy machine starts its tools late. */
+/** The connect timeout: a lost packet is resent after a second, and a busy machine starts its tools late. */
 const connectSeconds = 3;
-/** So many are tried at the same time. */
+/** How many connections are tried in parallel. */
 const atOnce = 32;
 
 /**
- * Tries a TCP connection with whatever the place has. Only what is known to mean `refused` or `silent` counts as that: a tool that is
- * missing, another one by that name, or one that had not begun when its time was over, must not pass for a wall.
+ * Tries a TCP connection with whatever tool is available. Only results known to mean refused or timed out count as blocked: a missing tool, a
+ * different one with the same name, or one that timed out before it started must not pass for a wall.
  */
 const knock = `LC_ALL=C; export LC_ALL
 has() { command -v "$1" > /dev/null 2>&1; }
@@ -35,7 +35,7 @@ told() {
   esac
 }
 try() {
-  said='no bash, nc or curl is there'
+  said='bash, nc and curl are all missing'
   if has bash && has timeout; then
     said=$(timeout ${connectSeconds} bash -c 'echo begun; exec 3<> "/dev/tcp/$0/$1"' "$2" "$3" 2>&1); told $? "$said" "$1" && return
   fi
@@ -54,18 +54,18 @@ try() {
   echo "$1 unknown $(echo "$said" | tail -n 1)"
 }`;
 
-/** A script for `/bin/sh` that tries them all and tells of each in a line. */
+/** A `/bin/sh` script that tries them all and prints a line for each. */
 export function knockingScript(ends: readonly FarEnd[]): string {
   const tries = ends.map(({ host, port }, index) => `try ${index} ${quoted(host)} ${port} &${index % atOnce === atOnce - 1 ? '\nwait' : ''}`);
   return [knock, ...tries, 'wait'].join('\n');
 }
 
-/** Reads what the script said. One that it says nothing of was not tried. */
+/** Parses the script's output. An end without a line was not tried. */
 export function knockedIn(output: string, ends: readonly FarEnd[]): Knocked {
   const said = new Map([...output.matchAll(/^(\d+) (open|shut|unknown)\b ?(.*)$/gm)].map(([, index, what, why]) => [Number(index), { what, why }]));
   const doubts = ends.flatMap(({ name, port }, index) => {
     const { what, why = '' } = said.get(index) ?? { what: 'unknown', why: 'it was not tried' };
-    return what === 'unknown' ? [`whether ${name} can be reached on port ${port} is not known: ${why || 'the tool there does not say'}`] : [];
+    return what === 'unknown' ? [`could not check whether ${name} is reachable on port ${port}: ${why || 'the tool gave no reason'}`] : [];
   });
   return { open: ends.filter((_end, index) => said.get(index)?.what === 'open'), doubt: doubts[0] };
 }

@@ -1,22 +1,22 @@
 import type { ProbeContext } from '../../kinds/index.ts';
 import type { EtcdVoters } from './etcd-voters.ts';
 
-/** What one member says: whom it follows, and in which term. */
+/** What one member reports: its leader and term. */
 export interface Vote {
   readonly id: string;
   readonly leader: string | undefined;
   readonly term: number;
 }
 
-/** A leadership that a majority agrees on, the leader itself among them. */
+/** A leader and term that a majority agrees on, including the leader itself. */
 export interface Agreed {
   readonly leader: string;
   readonly term: number;
 }
 
 /**
- * Finds the leadership that at least `majority` votes agree on. The leader's own word must be among them: followers
- * believe in a dead leader for up to an election timeout.
+ * Finds the leader and term that at least `majority` votes agree on. The leader's own vote must be among them: followers keep reporting a dead
+ * leader for up to an election timeout.
  */
 export function agreedOn(votes: readonly Vote[], majority: number): Agreed | undefined {
   for (const { id, leader, term } of votes) {
@@ -27,7 +27,7 @@ export function agreedOn(votes: readonly Vote[], majority: number): Agreed | und
   return undefined;
 }
 
-/** The most votes that agree on any one leadership, confirmed by the leader or not. */
+/** The largest number of votes for any one leader and term, whether or not the leader confirms it. */
 export function mostVotes(votes: readonly Vote[]): number {
   const counts = new Map<string, number>();
   for (const { leader, term } of votes) {
@@ -36,14 +36,14 @@ export function mostVotes(votes: readonly Vote[]): number {
   return Math.max(0, ...counts.values());
 }
 
-/** Who led, over time: tells of each change. */
+/** Tracks the leader over time, and reports each change. */
 export class LeaderHistory {
-  /** When the newest question was asked that found a leader; at first, when the history began. */
+  /** The start of the newest check that found a leader; initially, when the history began. */
   agreedMs: number;
   readonly #context: Pick<ProbeContext, 'milestone' | 'clock'>;
   readonly #voters: Pick<EtcdVoters, 'now'>;
   #state: string | undefined;
-  /** When the newest question was asked that has been looked at. */
+  /** The start of the newest check that has been processed. */
   #newestMs = -Infinity;
   #term = 0;
 
@@ -54,9 +54,9 @@ export class LeaderHistory {
   }
 
   /**
-   * Takes the outcome of the question that was asked at `startMs`; those of older questions come too late.
+   * Takes the outcome of the check that started at `startMs`, unless a newer one has already been processed.
    *
-   * @param seenMs when the last answer came: silence is known later than it is true
+   * @param seenMs when the last answer arrived: silence is only detected some time after it starts
    */
   saw(agreed: Agreed | undefined, startMs: number, seenMs: number): void {
     if (startMs < this.#newestMs) return;

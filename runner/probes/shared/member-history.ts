@@ -2,43 +2,43 @@ import type { Detail } from '../../journal/index.ts';
 import type { ProbeContext } from '../../kinds/index.ts';
 import type { VoterAnswer } from './etcd-voters.ts';
 
-/** `behind`: it answers, but lacks entries, or follows nobody. */
+/** `behind`: it answers, but lacks entries or has no leader. */
 export type MemberState = 'up' | 'behind' | 'down';
 
-/** A round of questions, one to each member. */
+/** A round of requests, one to each member. */
 export interface Round {
   readonly startMs: number;
-  /** The highest log index that was known to be committed when the round began: who lacks it is behind. */
+  /** The highest log index known to be committed when the round began; a member that lacks it is behind. */
   readonly committed: number;
   readonly term: number;
-  /** When the last answer came: that somebody is silent is known later than it is true. */
+  /** When the last answer arrived: silence is only detected some time after it starts. */
   arrivedMs: number;
 }
 
 interface Known {
   state: MemberState;
-  /** When the newest round began whose answer has been looked at. */
+  /** The start of the newest round whose answer has been processed. */
   newestMs: number;
-  /** The last moment at which the state is known to have been so: of one that is down, what knocking at its port tells. */
+  /** The last time the state is known to have held; for a member that is down, according to connection attempts to its port. */
   trueAtMs: number;
   readonly absence: Absence;
 }
 
-/** What was told of a member since it went down. */
+/** What has been reported about a member since it went down. */
 interface Absence {
-  /** Its own reasons, each once: it may be silent first, and refuse later. */
+  /** Each distinct reason: it may time out first and refuse connections later. */
   readonly whys: Set<string>;
-  /** How often its process was seen to start, and since when it runs. */
+  /** How often its process was seen to start, and since when it has been running. */
   starts: number;
   runsMs: number | undefined;
 }
 
-/** Questions that wait at an open port are answered as soon as it can, so silence is that old at most; milliseconds. */
+/** Requests queued at an open port are answered as soon as the member can, so its silence is confirmed to within this time. */
 const answerMs = 200;
-/** Of a process that ends again and again no more is told. */
+/** The most restarts that are reported for a crash-looping process. */
 const mostStarts = 20;
 
-/** What each member's state was, over time: tells of each change. */
+/** Tracks each member's state over time, and reports each change. */
 export class MemberHistory {
   readonly #context: Pick<ProbeContext, 'milestone' | 'clock'>;
   readonly #maxLag: number;
@@ -55,7 +55,7 @@ export class MemberHistory {
     return { startMs, committed: this.#committed, term: this.#term, arrivedMs: startMs };
   }
 
-  /** Takes a member's answer of that round; gives the state that it shows. */
+  /** Takes a member's answer for that round, and returns the state that it shows. */
   saw(round: Round, answer: VoterAnswer): MemberState {
     const { voter, status, why, isReplaced = false } = answer;
     const lag = status ? Math.max(0, round.committed - status.raftIndex) : 0;
@@ -82,9 +82,9 @@ export class MemberHistory {
   }
 
   /**
-   * Tells that its process runs again, or has ended again, as knocking at its port shows.
+   * Reports that its process has restarted or exited again, as seen by connecting to its port.
    *
-   * @returns the last moment at which it is known not to have answered
+   * @returns the last time it is known not to have answered
    */
   #sawDown({ startMs }: Round, { voter, why }: VoterAnswer, absence: Absence): number {
     const { shutMs, openMs } = voter.client?.knocks?.() ?? {};

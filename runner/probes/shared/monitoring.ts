@@ -12,11 +12,11 @@ const operators: Readonly<Record<string, (a: number, b: number) => boolean>> = {
   '<': (a, b) => a < b,
   '>': (a, b) => a > b,
 };
-/** The share of a question's timeout that the service gets, which leaves time to say why there is no answer. */
+/** The share of a check's timeout that the service gets, which leaves time to say why there is no answer. */
 const patience = 0.9;
 /** For loading a client and reading how an alarm is defined. */
 const setUpMs = 20_000;
-/** The judge tolerates a gap of this many intervals between answers, so each answer has to cover as much. */
+/** The judge tolerates a gap of this many intervals between answers, so each answer has to cover that long. */
 const coveredIntervals = 2.5;
 
 export const comparisonSchema = z
@@ -26,7 +26,7 @@ export const comparisonSchema = z
 
 export type Asking = Pick<ProbeContext, 'world' | 'clock' | 'name' | 'timeoutMs'>;
 
-/** What a probe asks a monitoring service, again and again. */
+/** What a probe repeatedly asks a monitoring service. */
 export interface Question {
   /** How far the answers may lag behind the platform, in milliseconds. */
   readonly delayMs?: number;
@@ -43,7 +43,7 @@ export function monitoring<P extends object>(
   service: string,
   questionOf: (spec: Parameters<Probe<P>['open']>[0], asking: Asking, signal: AbortSignal) => Promise<Question>,
 ): Required<Pick<Probe<P>, 'suits' | 'open'>> {
-  const whyNot = (error: unknown): string => (error instanceof QueryRefused || error instanceof DeadlineExceeded ? error.message : `${service} can't be asked: ${messageOf(error)}`);
+  const whyNot = (error: unknown): string => (error instanceof QueryRefused || error instanceof DeadlineExceeded ? error.message : `${service} can't be queried: ${messageOf(error)}`);
 
   async function checked(spec: Parameters<Probe<P>['open']>[0], asking: Asking) {
     const inTime = <T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> => withDeadline(asking.clock, asking.timeoutMs * patience, service, work);
@@ -68,14 +68,14 @@ export function monitoring<P extends object>(
 /** Good if every sample satisfies the comparison `is`. */
 export function compared(samples: readonly Sample[], is: string): Answer {
   if (samples.length === 0) return { value: 'unknown', why: 'no data' };
-  // Such as a share of nothing: 0 / 0.
-  if (samples.some(({ value }) => Number.isNaN(value))) return { value: 'unknown', why: 'no number' };
+  // For example a ratio of 0 / 0.
+  if (samples.some(({ value }) => Number.isNaN(value))) return { value: 'unknown', why: 'not a number' };
   const [, operator = '', number = ''] = comparison.exec(is) ?? [];
   const wrong = samples.filter(({ value }) => !operators[operator]!(value, Number(number)));
   const first = wrong[0];
   if (!first) return { value: 'good', detail: { value: samples[0]!.value } };
-  // Values differ from one question to the next; reasons are counted.
-  return { value: 'bad', why: `${wrong.length} of ${samples.length} not so`, detail: { value: first.value, labels: first.labels } };
+  // Reasons are counted, so they must not include values, which differ from check to check.
+  return { value: 'bad', why: `${wrong.length} of ${samples.length} values are not ${is}`, detail: { value: first.value, labels: first.labels } };
 }
 
 /**

@@ -4,35 +4,35 @@ import { ruleText, type Ec2Client, type NetworkAcl } from '../../platform/index.
 type GroupRules = Awaited<ReturnType<Ec2Client['groupRules']>>[number];
 type RouteTable = Awaited<ReturnType<Ec2Client['routeTables']>>[number];
 
-/** What decides at one moment which packets reach the selected machines. */
+/** A snapshot of everything that decides which packets reach the selected machines. */
 export interface PacketPolicies {
   readonly machines: readonly { readonly name: string; readonly subnet: string; readonly groups: readonly string[] }[];
   readonly vpcs: readonly string[];
-  /** Of the whole VPCs: a machine may be replaced in another subnet. */
+  /** For the whole VPCs: a machine may be replaced in another subnet. */
   readonly acls: readonly NetworkAcl[];
   readonly tables: readonly RouteTable[];
   readonly groups: readonly GroupRules[];
 }
 
-/** Whether AWS FIS has put it in place, for as long as an experiment lasts. */
+/** Whether AWS FIS put it in place for the duration of an experiment. */
 export const isOfExperiment = ({ tags }: NetworkAcl): boolean => tags['managedByFIS'] === 'true';
 
-/** Asks EC2 for all of it, in four calls. @param known the VPCs, where there may be no machine just now */
+/** Reads all of it from EC2, in four calls. @param known VPCs to include even if they currently have no machine */
 export async function packetPolicies(ec2: Ec2Client, instances: readonly Instance[], { known = [], signal }: { readonly known?: readonly string[]; readonly signal?: AbortSignal } = {}): Promise<PacketPolicies> {
   const interfaces = instances.length === 0 ? [] : await ec2.networkInterfaces({ 'attachment.instance-id': instances.map(({ id }) => id) }, signal);
   const vpcs = [...new Set([...known, ...interfaces.map(({ vpc }) => vpc)])];
   const within = { 'vpc-id': vpcs };
   const [acls, tables, groups] = await Promise.all([ec2.networkAcls(within, signal), ec2.routeTables(within, signal), ec2.groupRules(within, signal)]);
   const machines = instances.flatMap(({ id, name, group, subnet = '' }) =>
-    // What replaces a machine may be called otherwise, but is of the same group.
+    // A replacement may have a different name, but is in the same group.
     interfaces.flatMap(({ instance, groups: own }) => (instance === id ? [{ name: shortName(group ?? name), subnet, groups: own }] : [])));
   return { vpcs, machines, acls, tables, groups };
 }
 
 /**
- * What is otherwise than it was, each thing by its field.
+ * What has changed, field by field.
  *
- * @param own the ids of what firedrill has put in place itself
+ * @param own the ids of what firedrill itself put in place
  */
 export function packetDrift(before: PacketPolicies, now: PacketPolicies, own: ReadonlySet<string>): string[] {
   const subnets = [...new Set([...before.machines, ...now.machines].map(({ subnet }) => subnet))];
@@ -51,7 +51,7 @@ export function packetDrift(before: PacketPolicies, now: PacketPolicies, own: Re
     const [acl, aclNow] = [aclOf(id, before), aclOf(id, now)];
     const [table, tableNow] = [tableOf(id, before), tableOf(id, now)];
     return [
-      ...(acl?.id === aclNow?.id || own.has(aclNow?.id ?? '') ? [] : [changed(`network ACL of ${id}`, acl?.id, aclNow && isOfExperiment(aclNow) ? `${aclNow.id} of an experiment of AWS FIS` : aclNow?.id)]),
+      ...(acl?.id === aclNow?.id || own.has(aclNow?.id ?? '') ? [] : [changed(`network ACL of ${id}`, acl?.id, aclNow && isOfExperiment(aclNow) ? `${aclNow.id} from an AWS FIS experiment` : aclNow?.id)]),
       ...(table?.id === tableNow?.id ? [] : [changed(`route table of ${id}`, table?.id, tableNow?.id)]),
     ];
   });
@@ -66,9 +66,9 @@ export function packetDrift(before: PacketPolicies, now: PacketPolicies, own: Re
   return [...ofMachines, ...inGroups, ...ofSubnets, ...inAcls, ...inTables];
 }
 
-/** The fields of which the values differ; of what is gone as a whole, only that. */
+/** The fields whose values differ, or a single entry if the whole resource is new or gone. */
 export function fieldDrift(what: string, before: Readonly<Record<string, string>> | undefined, now: Readonly<Record<string, string>> | undefined): string[] {
-  if (!before) return now ? [`${what} was not there`] : [];
+  if (!before) return now ? [`${what} is new`] : [];
   if (!now) return [`${what} is gone`];
   const fields = [...new Set([...Object.keys(before), ...Object.keys(now)])].sort();
   return fields.flatMap((field) => (before[field] === now[field] ? [] : [changed(`${what}, ${field}`, before[field], now[field])]));
@@ -83,7 +83,7 @@ function tableOf(subnet: string, { tables, acls }: PacketPolicies): RouteTable |
   return tables.find(({ subnets }) => subnets.includes(subnet)) ?? tables.find((table) => table.isMain && table.vpc === vpc);
 }
 
-/** By direction and number, which is what a rule is known by: `in 100`. */
+/** Keyed by direction and number, which identify a rule: `in 100`. */
 function aclFields({ acls }: PacketPolicies, id: string | undefined): Record<string, string> | undefined {
   const rules = acls.find((one) => one.id === id)?.rules;
   return rules && Object.fromEntries(rules.map((rule) => {

@@ -2,12 +2,12 @@ import type { Clock } from '../../core/index.ts';
 
 const leastMs = 3;
 const mostMs = 200;
-/** An answer is late when it takes so many times as long as usual. */
+/** An answer is late when it takes this many times as long as usual. */
 const late = 1.3;
-/** By so much what is usual falls with each answer that is quicker. */
+/** The factor by which the usual time falls with each faster answer. */
 const down = 0.99;
 
-/** From when on an answer is later than usual, as told by those so far: but for a share, which takes longer than what is usual. */
+/** Estimates when an answer counts as late. The usual time is the one that all but `share` of the answers so far stay under. */
 export class Patience {
   readonly #clock: Clock;
   readonly #up: number;
@@ -16,7 +16,7 @@ export class Patience {
 
   constructor(clock: Clock, share: number) {
     this.#clock = clock;
-    // Where the share is right, the steps up and down cancel out.
+    // At the target share, the steps up and down cancel out.
     this.#up = down ** (1 - 1 / share);
   }
 
@@ -25,8 +25,8 @@ export class Patience {
   }
 
   /**
-   * Learns from the answer to what was asked at `startMs`. Many that are late together, as after an outage, count once: all but the
-   * first were asked before that one was answered.
+   * Learns from the answer to a request sent at `startMs`. Answers that are late together, as after an outage, count once: all but the first
+   * were sent before that one was answered.
    */
   took(startMs: number): void {
     if (startMs < this.#raisedMs) return;

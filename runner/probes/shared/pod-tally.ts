@@ -3,13 +3,13 @@ import type { ProbeContext } from '../../kinds/index.ts';
 import { Standings, type Standing, type StandingContext } from './standing.ts';
 import { countText } from './watched-select.ts';
 
-/** How many are good, and of how many nobody knows. */
+/** How many are good, and how many are unknown. */
 export interface Count {
   readonly good: number;
   readonly unknown: number;
 }
 
-/** Good where enough are good, unknown where there may be enough, else bad. */
+/** Good if enough are good, unknown if there may be enough, otherwise bad. */
 export function answerOf({ good, unknown }: Count, wanted: number, what: string, whyUnknown: string): Answer {
   if (good >= wanted) return { value: 'good' };
   return good + unknown >= wanted ? { value: 'unknown', why: whyUnknown } : { value: 'bad', why: countText(good, wanted, what) };
@@ -26,7 +26,7 @@ function add(count: { good: number; unknown: number }, standing: Standing, by: 1
   else if (standing === 'unknown') count.unknown += by;
 }
 
-/** It has not ended, and is not about to. */
+/** Neither finished nor terminating. */
 export function isAlive({ phase, terminating }: WatchedPod): boolean {
   return !terminating && phase !== 'Succeeded' && phase !== 'Failed';
 }
@@ -35,19 +35,19 @@ export interface TallyInput {
   readonly context: StandingContext & Pick<ProbeContext, 'name'>;
   readonly pods: WatchedCollection<WatchedPod>;
   readonly nodes: WatchedCollection<WatchedNode>;
-  /** What a pod counts for; undefined: for nothing. */
+  /** The key that a pod counts towards; undefined if it doesn't count. */
   keyOf(pod: WatchedPod): string | undefined;
 }
 
-/** Counts how pods stand, from change to change: there may be thousands of both. */
+/** Counts pods by standing, incrementally: there may be thousands of pods and changes. */
 export class PodTally {
-  /** All that the counts depend on. */
+  /** Everything that the counts depend on. */
   readonly collections: readonly Followed[];
   readonly #input: TallyInput;
   readonly #standings: Standings;
   readonly #counted = new Map<string, { readonly key: string; readonly standing: Standing }>();
   readonly #counts = new Map<string, { good: number; unknown: number }>();
-  /** Those that may stand otherwise by now. */
+  /** Pods whose standing may have changed. */
   #touched = new Set<string>();
   readonly #ends: (() => void)[];
 
@@ -67,12 +67,12 @@ export class PodTally {
     this.#touchAll();
   }
 
-  /** Why it isn't known of some how they stand. */
+  /** Why the standing of some pods is unknown. */
   get why(): string {
     return this.#standings.why;
   }
 
-  /** By what they count for. */
+  /** The counts by key. */
   counts(): ReadonlyMap<string, Count> {
     const hit = this.#standings.takeHits();
     if (hit.some(({ kind }) => kind !== 'pod')) this.#touchAll();
@@ -105,7 +105,7 @@ export class PodTally {
   }
 }
 
-/** The pods, whose kubelets say only after some failed checks that one isn't ready. Of those that are asked it is known sooner. */
+/** Backdates readiness changes: a kubelet only marks a pod unready after several failed checks. Pods that we ask ourselves are known sooner. */
 function noticedLate(pods: WatchedCollection<WatchedPod>, { answers }: StandingContext): Followed {
   return {
     doubt: () => pods.doubt(),

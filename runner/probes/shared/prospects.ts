@@ -5,51 +5,51 @@ import { namesOf } from './few-names.ts';
 import { wantedOfThoseThere, type AtLeast } from './watched-select.ts';
 
 /**
- * What comes of something that needs a majority of etcd.
+ * Predicts the outcome for something that needs an etcd majority.
  *
- * @param waits whether it is down, too, until another leader is elected
+ * @param waits whether it is also down during a leader election
  */
 export function majorityProspect({ quorum, inventory, hit, killed }: Foresight, waits: boolean): Prospect | undefined {
   if (!quorum) return undefined;
-  if (hit.length > 0 && hit.every(isRefusing)) return { down: 'no', says: 'every member stays, and only refuses writes' };
+  if (hit.length > 0 && hit.every(isRefusing)) return { down: 'no', says: 'every member stays up and only refuses writes' };
   const { voters, down, taken, needed, holds } = quorum;
   const left = `${voters - down - taken} of ${count(voters, 'voter')} are left, and ${needed} are needed`;
   if (!holds) return { down: killed.length === hit.length ? 'yes' : 'perhaps', says: left };
   const leader = leaderOf(inventory);
   const leads = inventory.etcd?.members.find(({ id }) => id === leader);
   const isHit = taken > 0 && (leads === undefined || hit.some(({ id, etcdMember }) => etcdMember === leads.id || id === leads.instanceId || etcdMember === undefined));
-  if (waits && isHit) return { down: 'perhaps', says: 'the leader may be hit, and another one has to be elected' };
+  if (waits && isHit) return { down: 'perhaps', says: 'the leader may be hit, which would force an election' };
   return { down: 'no', says: left };
 }
 
-/** What comes of writes while etcd refuses them; undefined where nothing makes it do so. */
+/** Predicts the outcome for writes while etcd refuses them; undefined if no fault makes it do so. */
 export function refusalProspect({ hit }: Foresight): Prospect | undefined {
   return hit.some(isRefusing) ? { down: 'yes', says: 'etcd refuses all writes' } : undefined;
 }
 
-/** A member that is hit, and not its machine or its process, lives on and refuses writes. */
+/** When the member itself is hit, rather than its machine or process, it stays up and refuses writes. */
 function isRefusing({ kind }: Target): boolean {
   return kind === 'member';
 }
 
 /**
- * What comes of something that needs each of these to be there.
+ * Predicts the outcome for something that needs all of these.
  *
- * @param isDown whether one that lives on counts as down meanwhile
+ * @param isDown whether a surviving target counts as down during the fault
  */
 export function eachProspect(ids: ReadonlySet<string>, { hit, killed }: Pick<Foresight, 'hit' | 'killed'>, isDown = ({ silenced }: Target): boolean => silenced === true): Prospect {
   const among = (targets: readonly Target[]): Target[] => targets.filter((target) => !isRefusing(target) && ids.has(target.machine ?? target.id));
   const [lost, silenced, touched] = [among(killed), among(hit.filter(isDown)), among(hit)];
-  if (touched.length === 0) return { down: 'no', says: 'none of what it needs is hit' };
-  if (lost.length === 0 && silenced.length > 0) return { down: 'yes', says: `silenced: ${namesOf(silenced.map(({ name }) => name))}` };
+  if (touched.length === 0) return { down: 'no', says: 'nothing that it needs is hit' };
+  if (lost.length === 0 && silenced.length > 0) return { down: 'yes', says: `unresponsive: ${namesOf(silenced.map(({ name }) => name))}` };
   return lost.length > 0 ? { down: 'yes', says: `down until ${namesOf(lost.map(({ name }) => name))} ${lost.length === 1 ? 'is' : 'are'} replaced` } : { down: 'perhaps', says: `hit: ${namesOf(touched.map(({ name }) => name))}` };
 }
 
-/** What comes of pods of which so many are needed: those that are hit themselves, and those on nodes that are. */
+/** Predicts the outcome for a required number of pods, counting those hit directly and those on nodes that are hit. */
 export function podsProspect(select: Select, atLeast: AtLeast | undefined, { inventory, hit, killed }: Foresight): Prospect | undefined {
-  // The inventory has only the namespaces that faults hit: elsewhere it tells nothing.
+  // The inventory only has the namespaces that faults hit, and says nothing about others.
   const meant = inventory.kubernetes ? matchPods(inventory.kubernetes, select) : [];
-  // Where there is nothing else, they are what is meant.
+  // Pods that are normally set apart count if there are no others.
   const onlyApart = meant.every(({ apart }) => apart);
   const pods = meant.filter(({ ready, apart }) => ready && (onlyApart || !apart));
   if (pods.length === 0 || hit.some(({ kind }) => kind === 'workload')) return undefined;

@@ -2,36 +2,36 @@ import type { Heartbeats, PodAnswer, WatchedNode } from '../../core/index.ts';
 import { isNodeOf, type HitTarget, type ProbeContext } from '../../kinds/index.ts';
 
 /**
- * How a node or a pod stands. `killed`: by a fault. `away`: a fault has silenced it, and nothing has proven yet that it is back. `answers`,
- * `silent`: it was asked itself. `unknown`: what is reported of it is too old to count. `ready`, `not ready`: as Kubernetes reports it.
+ * The state of a node or pod. `killed`: by a fault. `away`: a fault has silenced it, and nothing has proven yet that it is back. `answers`,
+ * `silent`: we asked it directly. `unknown`: the reports on it are too old to count. `ready`, `not ready`: as Kubernetes reports it.
  */
 export type Standing = 'killed' | 'away' | 'answers' | 'silent' | 'unknown' | 'ready' | 'not ready';
 
-/** What is heard of a node this soon after a fault may have been on its way before. */
+/** A heartbeat this soon after a fault may have been sent before it. */
 const underWayMs = 2_000;
 
 export type StandingContext = Pick<ProbeContext, 'clock' | 'hit' | 'heartbeats' | 'answers'>;
 
 interface Hit {
   readonly target: HitTarget;
-  /** Until then it was as before. */
+  /** It was unaffected until then. */
   readonly struckMs: number;
 }
 
-/** How nodes and pods stand, by all that is known of them. */
+/** The standing of nodes and pods, based on everything known about them. */
 export class Standings {
   readonly #context: StandingContext;
   readonly #nodes: ReadonlyMap<string, WatchedNode>;
   readonly #podsOn: (node: string) => Iterable<string>;
   #seen: readonly HitTarget[] = [];
   readonly #struckMs = new Map<string, number>();
-  /** The pods that a node had when it was killed, by its target's id: those that come onto it later are others. */
+  /** By target id: the pods that a node had when it was killed. Pods scheduled there later are not affected. */
   readonly #lost = new Map<string, readonly string[]>();
   #byPod: ReadonlyMap<string, readonly Hit[]> = new Map();
   #byNode: ReadonlyMap<string, readonly Hit[]> = new Map();
 
   /**
-   * @param nodes all of them, by uid: they tell which machine is which
+   * @param nodes all of them, by uid: used to map machines to nodes
    * @param podsOn the uids of the pods that a node has now
    */
   constructor(context: StandingContext, nodes: ReadonlyMap<string, WatchedNode>, podsOn: (node: string) => Iterable<string> = () => []) {
@@ -41,9 +41,9 @@ export class Standings {
   }
 
   /**
-   * Takes in what the faults have hit by now.
+   * Updates what the faults have hit so far.
    *
-   * @returns the targets of which that is news
+   * @returns the targets that have changed
    */
   takeHits(): readonly HitTarget[] {
     const hit = this.#context.hit();
@@ -56,7 +56,7 @@ export class Standings {
     });
     this.#seen = [...hit];
     const ids = new Set(hit.map(({ id }) => id));
-    // What was spared after all is well as it is.
+    // Forget targets that were spared after all.
     for (const known of [this.#struckMs, this.#lost]) for (const id of known.keys()) if (!ids.has(id)) known.delete(id);
     const byPod: [string, Hit][] = [];
     const byNode: [string, Hit][] = [];
@@ -87,7 +87,7 @@ export class Standings {
     const beat = this.#context.heartbeats?.of(node);
     const sinceMs = this.#sinceMs(hits, ready, ({ target, struckMs }) => (answer || target.kind === 'pod' ? answeredBy(answer, target, struckMs) : isHeardSince(struckMs, beat)));
     if (typeof sinceMs === 'string') return sinceMs;
-    // A connection is made by a node's kernel, whatever has become of its processes.
+    // A node's kernel accepts connections, whatever has happened to its processes.
     if (answer && (!beat?.isLate || answer.answers === false || (answer.isProof && answer.askedMs > beat.heardMs))) {
       if (answer.answers === undefined || answer.askedMs < sinceMs) return 'unknown';
       return answer.answers ? 'answers' : 'silent';
@@ -103,20 +103,20 @@ export class Standings {
     return beat && (beat.isLate || beat.heardMs < sinceMs) ? 'unknown' : 'ready';
   }
 
-  /** Whether news of a node may prove that something is back. */
+  /** Whether a node's heartbeat could prove that something is back. */
   hasSilenced(): boolean {
     return this.#seen.some(({ silenced }) => silenced);
   }
 
   /** Why something may be unknown. */
   get why(): string {
-    return this.#seen.some(({ isUnsure }) => isUnsure) ? 'a fault is being injected' : 'too few are known to be ready: what is reported of the others is too old';
+    return this.#seen.some(({ isUnsure }) => isUnsure) ? 'a fault is being injected' : 'too few are known to be ready: the reports on the others are too old';
   }
 
   /**
-   * What the faults, or Kubernetes, have made of something; else since when it may be believed again.
+   * The standing that the faults or Kubernetes dictate; otherwise, the time from which reports can be trusted again.
    *
-   * @param isBack whether it is proven to have answered since, the fault notwithstanding; undefined where that can't be told
+   * @param isBack whether it is proven to have answered despite the fault; undefined if that can't be determined
    */
   #sinceMs(hits: readonly Hit[], ready: boolean, isBack: (hit: Hit) => boolean | undefined): Standing | number {
     const harmful = hits.filter(({ target }) => !target.survives || target.silenced);
@@ -130,10 +130,10 @@ export class Standings {
   }
 }
 
-/** Whether a pod answers though a fault is in force that should silence it: others have ended that, or it never took effect. */
+/** Whether a pod answers despite an active fault that should silence it: either someone ended the fault, or it never took effect. */
 function answeredBy(answer: PodAnswer | undefined, { isCutOff }: HitTarget, struckMs: number): boolean | undefined {
   if (!answer?.answers || answer.askedMs < struckMs) return false;
-  // What was frozen has ended then, and what answers now is another process.
+  // The frozen process has exited, and a new one is answering.
   if (!isCutOff && answer.restartedMs !== undefined && answer.restartedMs > struckMs) return true;
   return answer.isNear ? undefined : answer.isProof || isCutOff === true;
 }

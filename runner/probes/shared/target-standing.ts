@@ -3,41 +3,41 @@ import type { Instance, Target } from '../../core/index.ts';
 import type { HitTarget, ProbeContext } from '../../kinds/index.ts';
 import type { RegisteredTarget, TargetGroup } from '../../platform/index.ts';
 
-/** Where a group doesn't tell: two checks of 30 seconds, as AWS has it by itself. */
+/** For groups that don't report it: AWS's default of two checks, 30 seconds apart. */
 const usuallyNoticedMs = 65_000;
 
 export type TargetStanding = 'good' | 'bad' | 'unknown';
 
 interface Machine {
-  /** All that it has had, as AWS forgets those of the dead. */
+  /** Every address that it has had, since AWS forgets those of terminated machines. */
   readonly names: Set<string>;
   readonly ranges: BlockList;
 }
 
-/** Of a target in its group, for those who ask it. */
+/** Identifies a target within its group, for direct checks. */
 export function targetKey({ arn }: Pick<TargetGroup, 'arn'>, { id, port }: Pick<RegisteredTarget, 'id' | 'port'>): string {
   return `${arn} ${id} ${port ?? ''}`;
 }
 
 /**
- * How targets of load balancers stand. A load balancer calls a target healthy until several checks have failed: what a fault has hit is
- * down until it has answered, or until there is news of it from after the fault.
+ * The standing of load balancer targets. A load balancer reports a target as healthy until several checks have failed, so a target that a
+ * fault has hit is down until it answers or there is a report from after the fault.
  */
 export class TargetStandings {
   readonly #context: Pick<ProbeContext, 'clock' | 'hit' | 'platform' | 'answers'>;
   readonly #machines = new Map<string, Machine>();
-  /** When targets were last seen in another state than healthy, or gone. */
+  /** When each target was last seen as unhealthy or gone. */
   readonly #unwellMs = new Map<string, number>();
   readonly #seen = new Map<string, Set<string>>();
   readonly #struckMs = new Map<string, number>();
-  /** Since when another machine has the address of one that was killed. */
+  /** Since when another machine has had the address of a killed one. */
   readonly #heirsMs = new Map<string, number>();
 
   constructor(context: Pick<ProbeContext, 'clock' | 'hit' | 'platform' | 'answers'>) {
     this.#context = context;
   }
 
-  /** Takes in what was reported of a group. */
+  /** Takes a report on a group. */
   saw(group: TargetGroup, targets: readonly RegisteredTarget[], askedMs: number): void {
     for (const instance of this.#context.platform?.latest()?.instances ?? []) this.#learn(instance);
     const healthy = new Set(targets.flatMap((target) => (target.state === 'healthy' ? [targetKey(group, target)] : [])));
@@ -48,12 +48,12 @@ export class TargetStandings {
     for (const { id } of this.#context.hit()) if (!this.#struckMs.has(id)) this.#struckMs.set(id, this.#context.clock.now());
   }
 
-  /** The machine that a target is, or is on. */
+  /** The machine that a target is, or runs on. */
   machineOf({ id }: Pick<RegisteredTarget, 'id'>): string | undefined {
     return this.#machines.has(id) ? id : [...this.#machines.keys()].findLast((machine) => this.#has(machine, id));
   }
 
-  /** @param reportedMs when its state was asked for */
+  /** @param reportedMs when its state was requested */
   of(group: TargetGroup, target: RegisteredTarget, reportedMs: number): TargetStanding {
     if (target.state !== 'healthy') return 'bad';
     const answer = this.#context.answers?.of(targetKey(group, target));
@@ -72,7 +72,7 @@ export class TargetStandings {
     if (isLost) return 'bad';
     if ((this.#unwellMs.get(key) ?? -Infinity) >= struckMs) return 'good';
     const overMs = hit.survives ? hit.restoredMs : this.#heirMs(hit, target);
-    // Whether it is that process that answers for the target, nobody tells.
+    // We can't know whether this is the process that answers for the target.
     const sinceMs = overMs ?? (hit.kind === 'process' ? struckMs : undefined);
     if (sinceMs === undefined) return hit.undoingMs === undefined ? 'bad' : 'unknown';
     const answer = this.#context.answers?.of(key);
@@ -102,7 +102,7 @@ export class TargetStandings {
     return machine !== undefined && (id === machine || this.#has(machine, id));
   }
 
-  /** AWS calls a machine by a name that its node has as well. */
+  /** A node has the same name as its machine in AWS. */
   #machineHit({ kind, name, id, machine = id }: Target): string | undefined {
     return kind === 'node' ? this.machineOf({ id: name }) : machine;
   }

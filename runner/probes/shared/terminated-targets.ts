@@ -2,10 +2,10 @@ import type { Answer, Target } from '../../core/index.ts';
 import type { HitTarget } from '../../kinds/index.ts';
 
 /**
- * What there is to say without what the faults have killed. While the call is under way that kills something, it may be healthy
- * or gone: an answer that depends on it isn't known.
+ * The answer without what the faults have killed. While a kill call is in flight, its target may be healthy or gone, so an answer that depends
+ * on it is unknown.
  *
- * @param judge what there is to say without these; the fewer they are, the better it is
+ * @param judge the answer without these targets; fewer targets never make it worse
  */
 export function withoutKilled(hit: readonly HitTarget[], judge: (killed: readonly Target[]) => Answer): Answer {
   const killed = hit.filter(({ survives }) => !survives);

@@ -4,25 +4,25 @@ import type { WallSide } from '../../environment/index.ts';
 import { matchInstances, matchPods, selectsPods, type HitTarget } from '../../kinds/index.ts';
 import { allMachines, reachedAmong, type World } from '../../platform/index.ts';
 
-/** Somebody behind the wall, with all addresses by which it may be reached. */
+/** A machine or pod behind the wall, with all of its addresses. */
 export interface Neighbour {
   readonly id: string;
   readonly name: string;
   readonly hosts: readonly string[];
 }
 
-/** From where connections are tried. */
+/** A place to connect from. */
 export interface Place {
   readonly id: string;
   readonly name: string;
   readonly zone: string;
-  /** Runs a script there. @returns what it said; @throws when the place can't be asked */
+  /** Runs a script there. @returns its output; @throws when the place can't be reached */
   run(script: string, signal: AbortSignal): Promise<string>;
 }
 
 interface Looking {
   readonly world: World;
-  /** As AWS tells them now; none where the environment names no AWS. */
+  /** As AWS currently reports them; empty if the environment has no AWS. */
   readonly instances: readonly Instance[];
   readonly signal?: AbortSignal;
 }
@@ -32,7 +32,7 @@ const isAddress = (text: string): boolean => /^[\d.]+$|:/.test(text);
 /** Machines of a group share a name, and are told apart by their addresses. */
 const calledAt = (name: string, address: string | undefined): string => (address === undefined || address === name ? name : `${shortName(name)} (${address})`);
 
-/** The machines that a selection means; one that starts may be reached before it is said to run. */
+/** The machines that match a selection; a pending one may be reachable before it is reported as running. */
 function machinesOf(instances: readonly Instance[], select: Select): Instance[] {
   const there = instances.map((one) => (one.state === 'pending' ? { ...one, state: 'running' } : one));
   const inventory: Inventory = { instances: there, groups: [], volumes: [], etcd: undefined };
@@ -46,7 +46,7 @@ async function podsOf(select: Select, { world, signal }: Looking): Promise<Pod[]
   return matchPods(cluster, select);
 }
 
-/** All that is behind the wall now. */
+/** Everything that is currently behind the wall. */
 export async function farSide(select: WallSide, looking: Looking): Promise<Neighbour[]> {
   if (selectsPods(select)) {
     return (await podsOf(select, looking)).map(({ uid, name, address, addresses = [] }) => ({ id: uid, name, hosts: [...new Set([...(address === undefined ? [] : [address]), ...addresses])] }));
@@ -56,7 +56,7 @@ export async function farSide(select: WallSide, looking: Looking): Promise<Neigh
   }));
 }
 
-/** All places from which connections can be tried now. */
+/** All places that we can currently connect from. */
 export async function nearSide(select: Select, looking: Looking): Promise<Place[]> {
   const { world } = looking;
   if (selectsPods(select)) {
@@ -77,7 +77,7 @@ export async function nearSide(select: Select, looking: Looking): Promise<Place[
   }));
 }
 
-/** In each zone that which has not failed to answer for the longest; or all of them. What a fault has killed is not asked. */
+/** Picks all places, or in each zone the one whose last failure is longest ago. Places that a fault has killed are skipped. */
 export class PlaceChoice {
   readonly #all: boolean;
   readonly #failedAt = new Map<string, number>();
@@ -95,10 +95,10 @@ export class PlaceChoice {
     return [...Map.groupBy(alive, ({ zone }) => zone).values()].map((inZone) => inZone.reduce((best, one) => (rank(one) < rank(best) ? one : best)));
   }
 
-  /** @returns why nothing is known of this place, in words that are the same each time */
+  /** @returns why this place could not be checked, worded the same each time */
   failed({ id, name }: Place, error: unknown): string {
     this.#failedAt.set(id, (this.#failures += 1));
     const why = messageOf(error);
-    return why.includes(name) ? why : `${name} can't be asked: ${why}`;
+    return why.includes(name) ? why : `${name} can't be checked: ${why}`;
   }
 }

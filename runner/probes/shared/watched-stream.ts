@@ -4,37 +4,37 @@ import type { HitTarget, ProbeStream, Turn } from '../../kinds/index.ts';
 export interface WatchedStreamInput {
   readonly name: string;
   readonly clock: Clock;
-  /** How long a question may take, in milliseconds. */
+  /** How long a check may take. */
   readonly timeoutMs: number;
-  /** All that `judge` looks at. */
+  /** Everything that `judge` reads. */
   readonly collections: readonly Followed[];
-  /** What there is to say of the collections as they are now. */
+  /** The answer for the current state of the collections. */
   judge(): Answer;
-  /** What the faults have hit by now, where `judge` leaves that out of its count. */
+  /** What the faults have hit so far, if `judge` excludes that from its count. */
   hit?(): readonly HitTarget[];
 }
 
 /**
- * A stream that answers from what is watched: at once while that is known to be true; else it waits until it is, and says
- * that it can't tell when the question's time is over. A change that turns the answer is told as it arrives.
+ * A stream that answers from watches: at once while they are known to be current, otherwise as soon as they are, or unknown if the check times
+ * out first. A change that flips the answer is reported as it arrives.
  */
 export function watchedStream({ name, clock, timeoutMs, collections, judge, hit = () => [] }: WatchedStreamInput): ProbeStream {
-  /** What was last known, and when. */
+  /** The last known answer, and its time. */
   let last: Answer | undefined;
   let lastMs = -Infinity;
-  /** Since when it may have turned without anybody knowing. */
+  /** Since when the answer may have flipped unnoticed. */
   let unknownMs = Infinity;
   const know = (is: Answer): void => {
     last = is;
     lastMs = clock.now();
     unknownMs = Infinity;
   };
-  /** A fault, or its undo, may have turned the answer before the change came that shows it. */
+  /** A fault or its undo may have flipped the answer before the change that shows it arrived. */
   const struckMs = (sinceMs: number): number => Math.min(...hit().flatMap(({ sentMs = -Infinity, undoingMs = -Infinity }) => [sentMs, undoingMs].filter((ms) => ms >= sinceMs)));
 
   const settle = async (signal: AbortSignal): Promise<boolean> => {
     const late = new AbortController();
-    // A little sooner than the question itself ends, so that the reason can be given.
+    // Slightly shorter than the check's own timeout, so that the reason can be given.
     const takeBack = scheduleOnceRead(clock, clock.now() + timeoutMs * 0.9, () => late.abort(new Error('too late')));
     const stop = AbortSignal.any([signal, late.signal]);
     try {
@@ -53,7 +53,7 @@ export function watchedStream({ name, clock, timeoutMs, collections, judge, hit 
     indirect: true,
     async ask(signal) {
       if (collections.some((one) => one.doubt() !== undefined) && !(await settle(signal))) {
-        return { value: 'unknown', why: collections.map((one) => one.doubt()).find((why) => why !== undefined) ?? 'known too late' };
+        return { value: 'unknown', why: collections.map((one) => one.doubt()).find((why) => why !== undefined) ?? 'the watch caught up too late' };
       }
       const is = judge();
       if (is.value !== 'unknown') know(is);
@@ -62,7 +62,7 @@ export function watchedStream({ name, clock, timeoutMs, collections, judge, hit 
     follow(tell: (turn: Turn) => void) {
       const ends = collections.map((one) =>
         one.onChange(({ live, notYetMs, seenMs, sureMs = seenMs }) => {
-          // After a gap changes come one by one, and what they make in between was never so.
+          // After a gap, changes are replayed one by one, and the states in between never existed.
           if (!live) return;
           const is = judge();
           if (is.value === 'unknown') {

@@ -5,7 +5,7 @@ import type { Sender } from '../../platform/index.ts';
 import { Standings } from '../shared/standing.ts';
 import { matchingNodes, requireKubernetes } from '../shared/watched-select.ts';
 
-/** Requests through the proxy on one node, and what their stream is called. */
+/** Sends requests through the proxy on one node, with the name of its stream. */
 export interface NodeSender {
   readonly name: string;
   readonly sender: Sender;
@@ -18,12 +18,12 @@ interface NodeProxies {
   through(proxy: string): Sender;
 }
 
-/** How often it is looked whether the node of a stream is still there. */
+/** How often to check that a stream's node still exists. */
 const lookEveryMs = 100;
 
 /**
- * The proxies of the nodes that are selected, at their InternalIP. When a node is lost its requests go on through that of another,
- * as those of a service do that ran there and is started anew elsewhere.
+ * The proxies of the selected nodes, at their InternalIP. When a node is lost, its requests move to another node's proxy, as they would for a
+ * service that is rescheduled.
  *
  * @throws ExpectedError when no node matches, or one has no address
  */
@@ -31,7 +31,7 @@ export async function nodeSenders({ select = {}, proxyPort, through }: NodeProxi
   const { items } = await requireKubernetes(context).open({ collection: 'nodes' });
   const nodes = inOrder(matchingNodes([...items.values()], select, context.name));
   const standings = new Standings({ clock: context.clock, hit: () => context.hit() }, items);
-  // A node's name is often a whole host name, whose domain tells nothing.
+  // A node's name is often a full host name, whose domain adds nothing.
   const short = nodes.map(({ name }) => shortName(name));
   const names = new Set(short).size === nodes.length ? short : nodes.map(({ name }) => name);
 
@@ -43,14 +43,14 @@ export async function nodeSenders({ select = {}, proxyPort, through }: NodeProxi
     const look = (): void => {
       lookedMs = context.clock.now();
       standings.takeHits();
-      // `unknown` while a call is under way that kills it.
+      // `unknown` while the call that kills it is in flight.
       const isThere = (one: WatchedNode): boolean => items.has(one.uid) && !['killed', 'unknown'].includes(standings.node(one));
       if (isThere(node)) return;
       const others = inOrder([...items.values()].filter((one) => isThere(one) && one.ready && one.address !== undefined));
       const alike = others.filter((one) => matchesNode(one, select));
       const next = (alike.length > 0 ? alike : others)[index % (alike.length || others.length || 1)];
       if (!next) return;
-      context.note(`${stream}: node ${node.name} is gone, and requests go through the proxy of ${next.name} from now on`);
+      context.note(`${stream}: node ${node.name} is gone; requests now go through the proxy on ${next.name}`);
       node = next;
     };
     return {

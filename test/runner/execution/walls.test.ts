@@ -69,9 +69,9 @@ describe('the walls of an environment', () => {
   });
 
   it('are no doubt about a drill that takes the machines from which they are tried, once those are back', async () => {
-    const { verdict, wall } = await drillBeside(({ broken }) => (broken.size > 0 ? { value: 'unknown', why: 'there is nothing to try it from' } : { value: 'good' }));
+    const { verdict, wall } = await drillBeside(({ broken }) => (broken.size > 0 ? { value: 'unknown', why: 'there is nothing to connect from' } : { value: 'good' }));
     assert.equal(verdict.value, 'held');
-    assert.match(wall.reason, /\d more attempts had no result: there is nothing to try it from$/);
+    assert.match(wall.reason, /\d more attempts had no result: there is nothing to connect from$/);
   });
 
   it('make it inconclusive when nobody could look after the fault', async () => {

@@ -12,7 +12,7 @@ describe('asg-launch-failure', () => {
     await assert.rejects(one.inject(plan), /^ExpectedError: refused: its undo needs ec2:RunInstances from launch template lt-\w+ for peer-3, /);
     assert.deepEqual(one.aws.changes, ['UpdateAutoScalingGroup peer-2', 'UpdateAutoScalingGroup peer-3']);
     assert.equal(one.aws.altered, 0);
-    assert.equal(await one.undo(plan), 'no launch template of this run was made: every group has kept its own');
+    assert.equal(await one.undo(plan), 'this run created no launch template: every group still has its own');
   });
 
   it('leaves a launch template that somebody else has set', async () => {
@@ -20,7 +20,7 @@ describe('asg-launch-failure', () => {
     const plan = await one.plan(peer2);
     await one.inject(plan);
     one.aws.groups.get('peer-2')!.launchTemplate = { id: 'lt-theirs', version: '3' };
-    assert.match(await one.undo(plan), /peer-2 was given lt-theirs by somebody else: left as it is; our launch template is deleted/);
+    assert.match(await one.undo(plan), /peer-2 was switched to lt-theirs by someone else: left unchanged; deleted our launch template/);
     assert.deepEqual(one.aws.groups.get('peer-2')!.launchTemplate, { id: 'lt-theirs', version: '3' });
   });
 
@@ -28,12 +28,12 @@ describe('asg-launch-failure', () => {
     const one = underTest(asgLaunchFailure);
     one.tellsLate({ ms: 60_000, only: 'tags' });
     await one.inject(await one.plan(peer2));
-    assert.match((await one.plan(peer2)).objections.join(), /launch template lt-new1 of group peer-2 is firedrill-run-1-f, which a fault has made for as long as it lasts: end that first/);
+    assert.match((await one.plan(peer2)).objections.join(), /launch template lt-new1 of group peer-2 is firedrill-run-1-f, a temporary template of another fault: end that fault first/);
   });
 
   it('objects to a group without a launch template', async () => {
     const one = underTest(asgLaunchFailure);
     one.aws.groups.get('peer-2')!.launchTemplate = undefined;
-    assert.match((await one.plan(peer2)).objections.join(), /peer-2 launches from no launch template of its own/);
+    assert.match((await one.plan(peer2)).objections.join(), /peer-2 does not use a launch template directly/);
   });
 });

@@ -16,7 +16,7 @@ describe('asg-suspend', () => {
     const one = underTest(asgSuspend);
     const plan = await one.plan({ select: { names: ['peer-2', 'peer-3'] } });
     one.aws.meddle = (what) => (what === 'ResumeProcesses peer-3' ? Object.assign(new Error('no'), { name: 'AccessDenied' }) : undefined);
-    await assert.rejects(one.inject(plan), { exitCode: 3, message: 'refused: its undo needs autoscaling:ResumeProcesses for peer-3, which these credentials may not do; grant it, see firedrill permissions' });
+    await assert.rejects(one.inject(plan), { exitCode: 3, message: 'refused: its undo needs autoscaling:ResumeProcesses for peer-3, which these credentials lack; grant it, see firedrill permissions' });
     assert.deepEqual(one.aws.changes, ['ResumeProcesses peer-2', 'ResumeProcesses peer-3']);
     assert.equal(await one.undo(plan), 'nothing to undo: nothing had been changed yet');
   });
@@ -26,14 +26,14 @@ describe('asg-suspend', () => {
     const plan = await one.plan(peer2);
     await one.inject(plan);
     one.aws.groups.get('peer-2')!.suspended = [];
-    assert.equal(await one.undo(plan), 'Launch of peer-2 was resumed already');
+    assert.equal(await one.undo(plan), 'Launch of peer-2 was already resumed');
     assert.deepEqual(one.aws.groups.get('peer-2')!.suspended, []);
   });
 
   it('objects where all is suspended already, and not where something is left to suspend', async () => {
     const one = underTest(asgSuspend);
     one.aws.groups.get('peer-2')!.suspended = ['Launch'];
-    assert.deepEqual((await one.plan(peer2)).objections, ['Launch of peer-2 is suspended already: nothing would change']);
+    assert.deepEqual((await one.plan(peer2)).objections, ['Launch of peer-2 is already suspended: nothing would change']);
     assert.deepEqual((await one.plan({ ...peer2, processes: ['Launch', 'Terminate'] })).objections, []);
     assert.deepEqual((await one.plan({ select: { names: ['peer-2', 'peer-3'] } })).objections, []);
   });

@@ -22,13 +22,13 @@ describe('chaos-mesh', () => {
   it('makes an object for exactly the pods that the guard has counted, which ends by itself in time', async () => {
     const one = underTest(chaosMesh);
     const plan = await one.plan(web);
-    assert.equal(plan.says, 'have Chaos Mesh make NetworkChaos (delay) for web-1, web-2 in shop (undone: deleted, and recovered by Chaos Mesh)');
+    assert.equal(plan.says, 'have Chaos Mesh inject NetworkChaos (delay) into web-1, web-2 in shop (undone by deleting the object, so that Chaos Mesh recovers the pods)');
     assert.deepEqual(plan.targets.map(({ id, survives }) => [id, survives]), [['uid-pods-web-1', true], ['uid-pods-web-2', true]]);
     await one.inject(plan);
     const [{ spec, kind, apiVersion, metadata }] = objects(one);
     assert.deepEqual([apiVersion, kind, metadata.namespace], ['chaos-mesh.org/v1alpha1', 'NetworkChaos', 'shop']);
     assert.deepEqual(spec, { ...delay.spec, mode: 'all', selector: { pods: { shop: ['web-1', 'web-2'] } }, duration: '180s' });
-    assert.deepEqual((await one.observe(plan)).map(({ took, says }) => [took, says]), [[true, 'Chaos Mesh says of web-1: Injected'], [true, 'Chaos Mesh says of web-2: Injected']]);
+    assert.deepEqual((await one.observe(plan)).map(({ took, says }) => [took, says]), [[true, 'Chaos Mesh reports for web-1: Injected'], [true, 'Chaos Mesh reports for web-2: Injected']]);
   });
 
   it('waits until the controller says that all is injected, and that all is recovered', async () => {
@@ -49,7 +49,7 @@ describe('chaos-mesh', () => {
     const { chaosMesh: controller } = one.aws.kubernetes;
     const plan = await one.plan(web);
     controller.fails = { what: 'Apply', why: 'no chaos daemon on node-1' };
-    await assert.rejects(one.inject(plan), /Chaos Mesh has not injected all within 60 s: shop\/web-1 is Not Injected \(no chaos daemon on node-1\), shop\/web-2/);
+    await assert.rejects(one.inject(plan), /Chaos Mesh did not finish injecting within 60 s: shop\/web-1 is Not Injected \(no chaos daemon on node-1\), shop\/web-2/);
     controller.fails = undefined;
     assert.match(await one.undo(plan), /has recovered its pods/);
     await one.inject(plan);
@@ -67,7 +67,7 @@ describe('chaos-mesh', () => {
     await one.inject(plan);
     one.aws.kubernetes.chaosMesh.fails = { what: 'Recover', why: 'stuck' };
     objects(one)[0].metadata.annotations['chaos-mesh.chaos-mesh.org/cleanFinalizer'] = 'forced';
-    await assert.rejects(one.undo(plan), /forget NetworkChaos \S+ in shop without recovering: shop\/web-1 is Injected \(stuck\), shop\/web-2 is Injected \(stuck\); restart these pods/);
+    await assert.rejects(one.undo(plan), /drop NetworkChaos \S+ in shop without recovering: shop\/web-1 is Injected \(stuck\), shop\/web-2 is Injected \(stuck\); restart these pods/);
   });
 
   it('spares a pod that has gone, and does not hit one that came in its place', async () => {
@@ -84,7 +84,7 @@ describe('chaos-mesh', () => {
     const partition = { ...web, spec: { action: 'partition', direction: 'both' }, peers: { owner: 'statefulset/db' } };
     const plan = await one.plan(partition);
     assert.deepEqual(plan.targets.map(({ name }) => name), ['web-1', 'web-2', 'db-0']);
-    assert.match(plan.says, /for web-1, web-2 in shop, between them and db-0 in shop \(undone/);
+    assert.match(plan.says, /into web-1, web-2 in shop, between them and db-0 in shop \(undone/);
     await one.inject(plan);
     assert.deepEqual(objects(one)[0].spec.target, { mode: 'all', selector: { pods: { shop: ['db-0'] } } });
     const { targets } = await underTest(chaosMesh).plan({ ...partition, select: { owner: 'statefulset/*' }, peers: { owner: 'deployment/*', pick: 1 } });
@@ -92,7 +92,7 @@ describe('chaos-mesh', () => {
     const late = underTest(chaosMesh);
     const again = await late.plan(partition);
     late.aws.kubernetes.get('pods', 'db-0').metadata.uid = 'another';
-    await assert.rejects(late.inject(again), /none of the peers is there any more/);
+    await assert.rejects(late.inject(again), /none of the peers exists any more/);
     assert.deepEqual(objects(late), []);
   });
 
@@ -120,9 +120,9 @@ describe('chaos-mesh', () => {
   it('refuses pods that other chaos is at work on, and a cluster without Chaos Mesh', async () => {
     const one = underTest(chaosMesh);
     await one.inject(await one.plan(web));
-    assert.match((await one.plan(web)).objections.join(), /^NetworkChaos firedrill-\w+ in shop is at work on web-1, web-2 in shop; delete it, or wait until it is over$/);
+    assert.match((await one.plan(web)).objections.join(), /^NetworkChaos firedrill-\w+ in shop is already active on web-1, web-2 in shop; delete it, or wait until it ends$/);
     one.aws.kubernetes.answers.push(failure(404, 'NotFound'));
-    assert.deepEqual((await one.plan(web)).objections, ["this cluster knows no NetworkChaos; install Chaos Mesh 2, or use a fault of firedrill's own"]);
+    assert.deepEqual((await one.plan(web)).objections, ["this cluster has no NetworkChaos resource; install Chaos Mesh 2, or use a built-in fault"]);
   });
 
   it('takes from a drill only what the guard need not know', () => {

@@ -30,8 +30,8 @@ describe('command', () => {
   it('takes what a command always hits from the environment file: machines, or pods', async () => {
     const plan = await named({ a: { run: ['x'], hits: { leader: true } } }).plan({ run: 'a' });
     assert.deepEqual(plan.targets.map(({ name, survives }) => [name, survives]), [['peer-1', undefined]]);
-    assert.match(plan.says, /^run a: x on peer-1 \(nothing undoes it\)$/);
-    assert.match(plan.unobservable!, /whether a took effect only that command knows: the environment file has no inForce/);
+    assert.match(plan.says, /^run a: x on peer-1 \(not undone\)$/);
+    assert.match(plan.unobservable!, /cannot tell whether a took effect: the environment file has no inForce/);
     const pods = await named({ a: { run: ['x'], hits: { namespace: 'shop', owner: 'statefulset/db' } } }).plan({ run: 'a' });
     assert.deepEqual(pods.targets.map(({ kind, name }) => [kind, name]), [['pod', 'db-0']]);
   });
@@ -39,22 +39,22 @@ describe('command', () => {
   it('says that nobody knows what it hits where nobody says so', async () => {
     const plan = await named({ a: { run: ['x'] } }).plan({ run: 'a' });
     assert.deepEqual(plan.targets, []);
-    assert.match(plan.says, /what it hits is in no limit, as the environment file does not say it \(hits\)/);
+    assert.match(plan.says, /no limit applies to it, because the environment file does not say what it hits \(hits\)/);
   });
 
   const refused: [name: string, commands: object, spec: Record<string, unknown>, says: RegExp][] = [
-    ['a command that the environment file does not name', { a: { run: ['x'] } }, { run: 'constructor' }, /the environment file names no command constructor; it names a \(commands\)/],
-    ['a selection that the command would not hear of', { a: { run: ['x'] } }, { run: 'a', select: { role: 'etcd' } }, /is not told what to hit, so a drill can't select it; leave select out/],
-    ['a command that is told what to hit, and is not', { a: { run: ['x', '$names'] } }, { run: 'a' }, /command a is told what to hit; say it with select/],
+    ['a command that the environment file does not name', { a: { run: ['x'] } }, { run: 'constructor' }, /the environment file has no command constructor; it has a \(commands\)/],
+    ['a selection that the command would not hear of', { a: { run: ['x'] } }, { run: 'a', select: { role: 'etcd' } }, /takes no targets, so a drill can't select any; remove select/],
+    ['a command that is told what to hit, and is not', { a: { run: ['x', '$names'] } }, { run: 'a' }, /command a needs targets; choose them with select/],
   ];
   for (const [name, commands, spec, says] of refused) it(`refuses ${name}`, () => assert.rejects(named(commands).plan(spec), says));
 
   it('refuses what is in force already, and an undo that the watchdog could not run', async () => {
     const one = underTest(command);
     for (const id of ['i-2', 'i-3']) one.aws.commands.off.add(id);
-    assert.deepEqual((await one.plan(power)).objections, ['power-off is in force already: it would show nothing']);
+    assert.deepEqual((await one.plan(power)).objections, ['power-off is already in effect: the drill would prove nothing']);
     const job = { watchdog: { job: { namespace: 'ops', image: 'firedrill', serviceAccount: 'w' } } };
-    assert.match((await named({ a: { run: ['x'], undo: ['y'] } }, job).plan({ run: 'a' })).objections.join(), /the watchdog of this environment is a Job in the cluster, which cannot run its undo/);
+    assert.match((await named({ a: { run: ['x'], undo: ['y'] } }, job).plan({ run: 'a' })).objections.join(), /the watchdog of this environment is a Job in the cluster and cannot run the undo command/);
   });
 
   it('runs the undo of the environment file, whatever a journal says', async () => {
@@ -63,7 +63,7 @@ describe('command', () => {
     await one.inject(plan);
     const forged = { ...plan, undo: { ...plan.undo!, undo: 'rm -rf /', marks: { x: {} } } };
     assert.equal(await one.undo(forged), 'ran /ops/power.sh on i-2 i-3');
-    assert.deepEqual(one.notes, ['the environment file says another undo for power-off by now: /ops/power.sh on i-2 i-3']);
+    assert.deepEqual(one.notes, ['the undo command for power-off has changed in the environment file: /ops/power.sh on i-2 i-3']);
   });
 
   it('is not undone while it is still in force', async () => {
@@ -71,6 +71,6 @@ describe('command', () => {
     const plan = await one.plan(power);
     await one.inject(plan);
     one.aws.meddle = () => 'ignored';
-    await assert.rejects(one.undo(plan), /\/ops\/power\.sh on i-2 i-3 has ended, and power-off is still in force/);
+    await assert.rejects(one.undo(plan), /\/ops\/power\.sh on i-2 i-3 has finished, but power-off is still in effect/);
   });
 });

@@ -10,7 +10,7 @@ describe('container-signal', () => {
     assert.deepEqual(plan.objections, []);
     await one.inject(plan);
     assert.equal(one.aws.kubernetes.processes.get('web-1')!.get(7), 'T');
-    assert.equal(await one.undo(plan), 'web-1 goes on');
+    assert.equal(await one.undo(plan), 'resumed web-1');
   });
 
   it('stops the processes of one container where they are shared, and lets them go on also when a sweep does it', async () => {
@@ -33,7 +33,7 @@ describe('container-signal', () => {
     await one.inject(plan);
     Object.assign(one.aws.kubernetes.get('pods', 'web-1').metadata, { uid: 'another', annotations: {} });
     one.aws.changes.length = 0;
-    assert.equal(await one.undo(plan), 'nothing to let go on: no pod carries the annotations of this run');
+    assert.equal(await one.undo(plan), 'nothing to resume: no pod has the annotations of this run');
     assert.deepEqual(one.aws.changes, []);
   });
 
@@ -46,11 +46,11 @@ describe('container-signal', () => {
   });
 
   const objections: [name: string, change: (aws: FakeAws) => void, says: RegExp, spec?: object][] = [
-    ['an image without a shell', (aws) => aws.kubernetes.processes.delete('web-1'), /the image has no \/bin\/sh that could send a signal.*it needs one/],
-    ['a container with one process, which the kernel shields', (aws) => aws.kubernetes.processes.set('web-1', new Map([[1, 'S']])), /its only process is the first.*start it under an init such as tini/],
-    ['a pod that shares its processes with its node', (aws) => (aws.kubernetes.get('pods', 'web-1').spec.hostPID = true), /shares its processes with its node/],
+    ['an image without a shell', (aws) => aws.kubernetes.processes.delete('web-1'), /the image has no \/bin\/sh to send a signal with.*it needs a shell/],
+    ['a container with one process, which the kernel shields', (aws) => aws.kubernetes.processes.set('web-1', new Map([[1, 'S']])), /its only process is PID 1.*run it under an init such as tini/],
+    ['a pod that shares its processes with its node', (aws) => (aws.kubernetes.get('pods', 'web-1').spec.hostPID = true), /shares its node's process namespace/],
     ['a signal for one process where containers share theirs', (aws) => (aws.kubernetes.get('pods', 'web-1').spec.shareProcessNamespace = true), /only STOP and KILL can be sent/, { signal: 'TERM' }],
-    ['a signal that the first process does not hear', (aws) => (aws.kubernetes.heard = 'SigBlk:\t0000000000000000\nSigCgt:\t0000000000000001'), /its first process \(tini\) has no handler for TERM, .*nothing would happen; start it under an init/, { signal: 'TERM' }],
+    ['a signal that the first process does not hear', (aws) => (aws.kubernetes.heard = 'SigBlk:\t0000000000000000\nSigCgt:\t0000000000000001'), /its PID 1 \(tini\) has no handler for TERM, .*would ignore that signal.*; run it under an init/, { signal: 'TERM' }],
     ['a container that is not there', () => {}, /has no container sidecar; it has app/, { container: 'sidecar' }],
   ];
   for (const [name, change, says, spec = {}] of objections) {

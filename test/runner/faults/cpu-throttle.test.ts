@@ -12,12 +12,12 @@ describe('cpu-throttle', () => {
     const one = underTest(cpuThrottle);
     const plan = await one.plan({ ...web1, to: '100m' });
     assert.deepEqual(plan.objections, []);
-    assert.equal(plan.says, 'lower the CPU limit of web-1 in shop to 100m, without a restart (undone: the original limit)');
+    assert.equal(plan.says, 'lower the CPU limit of web-1 in shop to 100m, without a restart (undone by restoring the original limit)');
     await one.inject(plan);
     assert.deepEqual(one.aws.changes, ['patch pods web-1', 'patch pods/resize web-1'], 'the marks come first');
     // A request of 100m would make it Guaranteed: its memory is.
     assert.deepEqual(resources(one.aws), { limits: { cpu: '100m', memory: '64Mi' }, requests: { cpu: '99m', memory: '64Mi' } });
-    assert.equal(await one.undo(plan), 'web-1 has its CPU limit of 500m again');
+    assert.equal(await one.undo(plan), 'restored the CPU limit of web-1 to 500m');
     assert.deepEqual(resources(one.aws), { limits: { cpu: '500m', memory: '64Mi' }, requests: { cpu: '200m', memory: '64Mi' } });
   });
 
@@ -38,13 +38,13 @@ describe('cpu-throttle', () => {
   });
 
   it('fails when the kubelet says that it cannot, or will not yet, and is undone all the same', async () => {
-    for (const [resizes, says] of [['Infeasible', /web-1: the CPU limit of 100m for app is not in force: its kubelet says Infeasible: not on this node/], ['Deferred', /its kubelet says Deferred: not on this node/]] as const) {
+    for (const [resizes, says] of [['Infeasible', /web-1: the CPU limit of 100m for app has not been applied: its kubelet reports Infeasible: not on this node/], ['Deferred', /its kubelet reports Deferred: not on this node/]] as const) {
       const one = underTest(cpuThrottle);
       const plan = await one.plan({ ...web1, to: '100m' });
       one.aws.kubernetes.resizes = resizes;
       await assert.rejects(one.inject(plan), says);
       one.aws.kubernetes.resizes = 'done';
-      assert.equal(await one.undo(plan), 'web-1 has its CPU limit of 500m again');
+      assert.equal(await one.undo(plan), 'restored the CPU limit of web-1 to 500m');
     }
   });
 
@@ -53,7 +53,7 @@ describe('cpu-throttle', () => {
     const plan = await one.plan({ ...web1, to: '100m' });
     await one.inject(plan);
     resources(one.aws).limits.cpu = '2';
-    assert.equal(await one.undo(plan), 'web-1 was given a CPU limit of 2 by somebody else: left as it is');
+    assert.equal(await one.undo(plan), 'web-1 was given a CPU limit of 2 by someone else: left unchanged');
     assert.equal(resources(one.aws).limits.cpu, '2');
     assert.equal(one.aws.kubernetes.get('pods', 'web-1').metadata.annotations['firedrill.dev/run'], undefined);
   });
@@ -62,7 +62,7 @@ describe('cpu-throttle', () => {
     const one = underTest(cpuThrottle);
     const plan = await one.plan({ ...web1, to: '100m' });
     resources(one.aws).limits.cpu = '300m';
-    await assert.rejects(one.inject(plan), /web-1: the CPU limit of app was set to 300m by somebody else; planned was to lower it from 500m/);
+    await assert.rejects(one.inject(plan), /web-1: the CPU limit of app was set to 300m by someone else; the plan was to lower it from 500m/);
     assert.equal(resources(one.aws).limits.cpu, '300m');
   });
 
@@ -71,7 +71,7 @@ describe('cpu-throttle', () => {
     const plan = await one.plan({ ...web1, to: '100m' });
     await one.inject(plan);
     one.aws.kubernetes.resizeRefusals.push(failure(409, 'Conflict'), failure(409, 'Conflict'));
-    assert.equal(await one.undo(plan), 'web-1 has its CPU limit of 500m again');
+    assert.equal(await one.undo(plan), 'restored the CPU limit of web-1 to 500m');
     assert.equal(resources(one.aws).limits.cpu, '500m');
   });
 
@@ -83,7 +83,7 @@ describe('cpu-throttle', () => {
     assert.deepEqual(one.spared, ['uid-pods-web-1']);
     Object.assign(one.aws.kubernetes.get('pods', 'web-2').metadata, { uid: 'another', annotations: {} });
     one.aws.changes.length = 0;
-    assert.equal(await one.undo(plan), 'nothing to undo: no pod carries the annotations of this run');
+    assert.equal(await one.undo(plan), 'nothing to undo: no pod has the annotations of this run');
     assert.deepEqual(one.aws.changes, []);
   });
 
@@ -96,15 +96,15 @@ describe('cpu-throttle', () => {
   });
 
   const objections: [name: string, change: (aws: FakeAws) => void, says: RegExp, spec?: object][] = [
-    ['an API that cannot resize', (aws) => aws.kubernetes.resizeRefusals.push(failure(404, 'NotFound')), /web-1 can't be resized while it runs: the API has no pods\/resize; Kubernetes 1\.33 has it/],
+    ['an API that cannot resize', (aws) => aws.kubernetes.resizeRefusals.push(failure(404, 'NotFound')), /web-1 can't be resized while it runs: the API has no pods\/resize; that needs Kubernetes 1\.33/],
     ['what the API would refuse', (aws) => aws.kubernetes.resizeRefusals.push(failure(422, 'Invalid')), /said 422 Invalid/],
     ['an undo that a policy would reject', (aws) => (aws.kubernetes.admits = ({ spec }) => spec.containers[0].resources.limits.cpu !== '500m'), /said 422 Invalid/],
-    ['a container without a CPU limit', (aws) => delete resources(aws).limits.cpu, /web-1 has no CPU limit for app: Kubernetes would accept one, but not remove it again/],
+    ['a container without a CPU limit', (aws) => delete resources(aws).limits.cpu, /web-1 has no CPU limit for app: Kubernetes would let firedrill add one, but not remove it/],
     ['one that would be restarted', (aws) => (aws.kubernetes.get('pods', 'web-1').spec.containers[0].resizePolicy = [{ resourceName: 'cpu', restartPolicy: 'RestartContainer' }]), /it would be restarted, not throttled/],
-    ['a limit that is no lower', () => {}, /web-1 has a CPU limit of 500m for app: 500m is no less/, { to: '500m' }],
-    ['a limit that the kernel does not take', () => {}, /would get a CPU limit of 5m for app; the kernel takes no less than 10m/, { to: '1%' }],
+    ['a limit that is no lower', () => {}, /web-1 has a CPU limit of 500m for app: 500m is not lower/, { to: '500m' }],
+    ['a limit that the kernel does not take', () => {}, /would get a CPU limit of 5m for app; the minimum is 10m/, { to: '1%' }],
     ['a container that is not there', () => {}, /web-1 has no container sidecar; it has app/, { container: 'sidecar' }],
-    ['a static pod', (aws) => (aws.kubernetes.get('pods', 'web-1').metadata.annotations = { 'kubernetes.io/config.mirror': 'x' }), /web-1 is a static pod of node node-1: Kubernetes resizes none/],
+    ['a static pod', (aws) => (aws.kubernetes.get('pods', 'web-1').metadata.annotations = { 'kubernetes.io/config.mirror': 'x' }), /web-1 is a static pod on node node-1, which Kubernetes cannot resize/],
   ];
   for (const [name, change, says, spec = {}] of objections) {
     it(`refuses ${name}, before anything is touched`, async () => {

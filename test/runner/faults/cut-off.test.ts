@@ -32,25 +32,25 @@ describe('whether machines are cut off', () => {
   it('is seen by a new connection that fails', async () => {
     const { before, after } = await observed(instanceIsolate, peer2, '444');
     assert.deepEqual(before, [false]);
-    assert.deepEqual(after, [{ id: 'i-2', took: true, partly: true, says: 'peer-2 took no new connection, and those that were open before may have lived on' }]);
+    assert.deepEqual(after, [{ id: 'i-2', took: true, partly: true, says: 'peer-2 accepted no new connections, but existing ones may have survived' }]);
   });
 
   it('is not, of a leader that goes on leading by the connections that it had', async () => {
     const { after } = await observed(instanceIsolate, peer2, '222');
-    assert.deepEqual(after, [{ id: 'i-2', took: false, inForce: true, says: 'peer-2 still leads etcd by connections that were open before' }]);
+    assert.deepEqual(after, [{ id: 'i-2', took: false, inForce: true, says: 'peer-2 still leads etcd over connections that were already open' }]);
   });
 
   it('is seen by whose endpoint it is, whatever addresses the members give to clients', async () => {
     for (const clientUrl of [() => 'https://10.200.1.12:2379', () => 'https://[fd00::12]:2379']) {
-      assert.deepEqual((await observed(instanceIsolate, peer2, '222', clientUrl)).after.map(({ says }) => says), ['peer-2 still leads etcd by connections that were open before']);
+      assert.deepEqual((await observed(instanceIsolate, peer2, '222', clientUrl)).after.map(({ says }) => says), ['peer-2 still leads etcd over connections that were already open']);
       assert.deepEqual((await observed(instanceIsolate, peer2, '444', clientUrl)).after.map(({ took }) => took), [true]);
     }
   });
 
   it('is told by the others, of a leader that the harness does not reach', async () => {
     const peer1 = { select: { leader: true } };
-    assert.deepEqual((await observed(instanceIsolate, peer1, '111')).after, [{ id: 'i-1', took: false, inForce: true, says: 'peer-1 still leads etcd by connections that were open before' }]);
-    assert.deepEqual((await observed(instanceIsolate, peer1, '444')).after, [{ id: 'i-1', took: true, says: 'the etcd member on peer-1 no longer leads the others' }]);
+    assert.deepEqual((await observed(instanceIsolate, peer1, '111')).after, [{ id: 'i-1', took: false, inForce: true, says: 'peer-1 still leads etcd over connections that were already open' }]);
+    assert.deepEqual((await observed(instanceIsolate, peer1, '444')).after, [{ id: 'i-1', took: true, says: 'the etcd member on peer-1 is no longer the leader' }]);
   });
 
   it('is seen by etcd where the harness still reaches the zone, and holds for machines that nobody can ask', async () => {
@@ -58,12 +58,12 @@ describe('whether machines are cut off', () => {
     assert.deepEqual(before, [false, false, false]);
     assert.deepEqual(after.map(({ took, says }) => [took, says]), [
       [true, 'the etcd member on peer-4 has lost its leader'],
-      [true, "peer-5 can't be asked; the others were hit"],
-      [true, "peer-6 can't be asked; the others were hit"],
+      [true, "peer-5 can't be checked; the others were hit"],
+      [true, "peer-6 can't be checked; the others were hit"],
     ]);
   });
 
   it('is said beforehand to be unseen where the harness reaches no member on them', async () => {
-    assert.match((await underTest(instanceIsolate).plan(peer2)).unobservable!, /reaches no etcd member on these machines/);
+    assert.match((await underTest(instanceIsolate).plan(peer2)).unobservable!, /cannot reach an etcd member on these machines/);
   });
 });

@@ -12,7 +12,7 @@ describe('daemon-stop', () => {
     await one.inject(plan);
     const stopped = [...one.aws.kubernetes.processes].filter(([, processes]) => processes.get(7) === 'T').map(([pod]) => pod);
     assert.deepEqual(stopped.sort(), plan.targets.map(({ name }) => name).sort());
-    assert.match(await one.undo(plan), /^agent-\d goes on; agent-\d goes on$/);
+    assert.match(await one.undo(plan), /^resumed agent-\d; resumed agent-\d$/);
     assert.ok([...one.aws.kubernetes.processes.values()].every((processes) => processes.get(7) !== 'T'));
   });
 

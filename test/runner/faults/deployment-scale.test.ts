@@ -27,7 +27,7 @@ describe('deployment-scale', () => {
     const plan = await one.plan({ select: web, to: 2 });
     await one.inject(plan);
     one.aws.kubernetes.get('deployments', 'web').spec.replicas = 9;
-    assert.equal(await one.undo(plan), 'deployment/web was scaled to 9 by somebody else: left as it is');
+    assert.equal(await one.undo(plan), 'deployment/web was scaled to 9 by someone else: left unchanged');
     assert.equal(one.aws.kubernetes.get('deployments', 'web').spec.replicas, 9);
     assert.equal(one.aws.kubernetes.get('deployments', 'web').metadata.annotations['firedrill.dev/run'], undefined);
   });
@@ -37,7 +37,7 @@ describe('deployment-scale', () => {
     const plan = await one.plan({ select: web, to: 2 });
     await one.inject(plan);
     one.aws.kubernetes.get('deployments', 'web').metadata.uid = 'another';
-    assert.match(await one.undo(plan), /no Deployment carries the annotations of this run/);
+    assert.match(await one.undo(plan), /no Deployment has the annotations of this run/);
     assert.equal(one.aws.kubernetes.get('deployments', 'web').spec.replicas, 2);
   });
 

@@ -8,7 +8,7 @@ describe('edge-rule', () => {
   it('blocks the requests of its own run and nobody else, and leaves the rules of others alone', async () => {
     const one = underTest(edgeRule);
     const plan = await one.plan(spec);
-    assert.equal(plan.says, 'add a rule to web ACL shop that blocks the requests of this run, before deployment/web (UpdateWebACL, undone by taking it out)');
+    assert.equal(plan.says, 'add a rule to web ACL shop that blocks the requests of this run to deployment/web (UpdateWebACL, undone by removing the rule)');
     await one.inject(plan);
     const blocks = (run: string): boolean => one.aws.waf.blocks({ 'x-firedrill-run': run });
     assert.deepEqual([blocks('run-1'), blocks('run-2'), one.aws.waf.blocks({})], [true, false, false]);

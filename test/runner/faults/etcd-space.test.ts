@@ -33,7 +33,7 @@ describe('etcd-space', () => {
     const one = underTest(etcdSpace);
     const plan = await one.plan();
     const seen = async () => [...new Set((await one.observe(plan)).map(({ took, says }) => `${took}: ${says}`))];
-    assert.deepEqual(await seen(), ['false: etcd takes writes']);
+    assert.deepEqual(await seen(), ['false: etcd accepts writes']);
     await one.inject(plan);
     assert.deepEqual(await seen(), ['true: etcd refuses writes at 3 of 3 endpoints']);
     assert.equal(one.struck.length, 9);
@@ -44,7 +44,7 @@ describe('etcd-space', () => {
     const plan = await one.plan();
     await one.inject(plan);
     one.aws.etcd.outOfSpace.add('333');
-    assert.equal(await one.undo(plan), 'ended the alarm NOSPACE of this fault');
+    assert.equal(await one.undo(plan), 'disarmed the NOSPACE alarm from this fault');
     assert.deepEqual([...one.aws.etcd.outOfSpace], ['333']);
     assert.match(one.missed.join(), /^etcd has raised the alarm NOSPACE at member peer-3: it refuses writes, as its space is used up/);
   });

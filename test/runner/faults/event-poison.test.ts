@@ -8,7 +8,7 @@ describe('event-poison', () => {
   it('publishes to the topic that the environment names, and says whose consumers it is for', async () => {
     const one = underTest(eventPoison);
     const plan = await one.plan({ select, count: 2, text: 'nonsense' });
-    assert.equal(plan.says, "publish 2 events to orders.placed that deployment/web can't take (not undone: a log keeps its events)");
+    assert.equal(plan.says, "publish 2 events to orders.placed that deployment/web can't process (not undone: events stay in the log)");
     assert.equal(one.aws.published.length, 0);
     await one.inject(plan);
     assert.deepEqual(one.aws.published.map(({ topic, text }) => `${topic}: ${text}`), ['orders.placed: nonsense', 'orders.placed: nonsense']);

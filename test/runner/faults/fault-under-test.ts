@@ -197,7 +197,7 @@ export function undoesEverything(fault: Fault<any>, spec: Record<string, unknown
     await one.inject(plan);
     const changes = one.aws.changes.length;
     // A partition of another run is no ACL of ours: the undo says what a human must do, and touches nothing either.
-    await one.undo(plan, 'run-2').catch((error: unknown) => assert.match(String(error), /does not carry our tags|ownership tags/));
+    await one.undo(plan, 'run-2').catch((error: unknown) => assert.match(String(error), /does not have our tags|ownership tags/));
     assert.equal(one.aws.changes.length, changes);
   });
 

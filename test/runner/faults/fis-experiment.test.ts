@@ -24,7 +24,7 @@ describe('fis-experiment', () => {
   it('counts every instance that may be chosen, and hits those that are', async () => {
     const one = underTest(fisExperiment);
     const plan = await one.plan(spec);
-    assert.match(plan.says, /^start an experiment of EXT1a2b3c4d5e6f7 by AWS FIS: stop 2 of peer-4, peer-5, peer-6 \(undone: stopped, which can't be tried before, and instances started again where they still exist; Auto Scaling takes .*\), without what was on its instance store, and with another public address unless that is an elastic one$/);
+    assert.match(plan.says, /^start an AWS FIS experiment from EXT1a2b3c4d5e6f7: stop 2 of peer-4, peer-5, peer-6 \(undone by stopping it, which can't be tested in advance, and starting the instances again if they still exist; Auto Scaling treats .*\); instance store data is lost, and the public address changes unless it is an Elastic IP$/);
     assert.deepEqual(plan.targets.map(({ id }) => id), ['i-4', 'i-5', 'i-6']);
     await one.inject(plan);
     assert.deepEqual(one.spared, ['i-4']);
@@ -52,12 +52,12 @@ describe('fis-experiment', () => {
   });
 
   const refusals: [name: string, template: Partial<RawTemplate>, says: RegExp][] = [
-    ['what ends instances', { actions: { end: { actionId: 'aws:ec2:terminate-instances', targets: { Instances: 'some' } } } }, /^action end of the template \(aws:ec2:terminate-instances\) ends instances, and nothing brings those back; use the fault instance-terminate$/],
-    ['commands on machines', { actions: { ...sampleTemplate.actions, load: { actionId: 'aws:ssm:send-command', targets: { Instances: 'some' } } } }, /^action load .* nobody can see what that hits and leaves/],
-    ['kinds that it does not know', { actions: { new: { actionId: 'aws:rds:failover-db-cluster' } } }, /cannot tell what it hits, or whether it is undone; take it out/],
-    ['targets that are no instances', { targets: { some: { resourceType: 'aws:ec2:spot-instance' } } }, /target some of the template is of type aws:ec2:spot-instance, and only aws:ec2:instance can be counted/],
-    ['a selection that it does not know', { targets: { some: { ...machines, selectionMode: 'MOST' } } }, /has the selection mode MOST, by which nothing can be counted/],
-    ['other accounts', { experimentOptions: { accountTargeting: 'multi-account' } }, /reaches into other accounts/],
+    ['what ends instances', { actions: { end: { actionId: 'aws:ec2:terminate-instances', targets: { Instances: 'some' } } } }, /^action end of the template \(aws:ec2:terminate-instances\) terminates instances, which cannot be undone; use the fault instance-terminate$/],
+    ['commands on machines', { actions: { ...sampleTemplate.actions, load: { actionId: 'aws:ssm:send-command', targets: { Instances: 'some' } } } }, /^action load .* cannot see what that hits or leaves behind/],
+    ['kinds that it does not know', { actions: { new: { actionId: 'aws:rds:failover-db-cluster' } } }, /cannot tell what it hits or whether it is undone; remove it/],
+    ['targets that are no instances', { targets: { some: { resourceType: 'aws:ec2:spot-instance' } } }, /target some of the template is of type aws:ec2:spot-instance, but only aws:ec2:instance can be counted/],
+    ['a selection that it does not know', { targets: { some: { ...machines, selectionMode: 'MOST' } } }, /has the selection mode MOST, which is not supported/],
+    ['other accounts', { experimentOptions: { accountTargeting: 'multi-account' } }, /targets other accounts/],
     ['what only waits', { actions: { wait: { actionId: 'aws:fis:wait' } } }, /^no action of the template breaks anything/],
   ];
   for (const [name, template, says] of refusals) {
@@ -66,13 +66,13 @@ describe('fis-experiment', () => {
 
   it('refuses what the drill does not mean, has hit before, or does not run', async () => {
     const one = underTest(fisExperiment);
-    assert.match((await one.plan({ ...spec, select: { names: ['peer-5', 'peer-6'] } })).objections.join(), /^the template may choose peer-4, which select does not mean, or this drill has hit before/);
+    assert.match((await one.plan({ ...spec, select: { names: ['peer-5', 'peer-6'] } })).objections.join(), /^the template may choose peer-4, which select does not match or this drill has already hit/);
     const inventory = one.aws.inventory();
     one.aws.inventory = () => ({ ...inventory, instances: inventory.instances.filter(({ id }) => id !== 'i-5') });
     assert.match((await one.plan(spec)).objections.join(), /^the template may choose peer-5, which select/);
     const other = underTest(fisExperiment);
     other.aws.instances.get('i-6')!.state = 'stopped';
-    assert.deepEqual((await other.plan(spec)).objections, ['the template may choose peer-6, which is stopped; let it filter by State.Name: running, or name others']);
+    assert.deepEqual((await other.plan(spec)).objections, ['the template may choose peer-6, which is stopped; add the filter State.Name: running, or target other instances']);
   });
 
   it('says when there is no such template, or nothing for it to hit', async () => {
@@ -88,7 +88,7 @@ describe('fis-experiment', () => {
       `AWS FIS: action stop (${stop}) is running ${since}`, 'AWS FIS: experiment EXP1 is running',
       `AWS FIS: action stop (${stop}) is stopped since 2026-01-02T03:05:05.000Z`, 'AWS FIS: experiment EXP1 is stopped',
     ]);
-    assert.match(run.faults[0]!.undone!.said, /^stopped experiment EXP1; peer-5 runs; peer-6 runs$/);
+    assert.match(run.faults[0]!.undone!.said, /^stopped experiment EXP1; peer-5 is running; peer-6 is running$/);
   });
 
   it('starts what the experiment would leave stopped, and stops it only once', async () => {
@@ -108,15 +108,15 @@ describe('fis-experiment', () => {
     await one.inject(plan);
     one.aws.fis.elapse();
     one.aws.instances.get('i-5')!.state = 'terminated';
-    assert.equal(await one.undo(plan), 'experiment EXP1 had ended: completed; peer-5 was replaced by its group, or terminated: left as it is; peer-6 runs');
-    assert.deepEqual(one.missed, ['peer-5 was replaced by its group, or terminated: left as it is']);
+    assert.equal(await one.undo(plan), 'experiment EXP1 had already ended: completed; peer-5 was replaced by its group, or terminated: left unchanged; peer-6 is running');
+    assert.deepEqual(one.missed, ['peer-5 was replaced by its group, or terminated: left unchanged']);
   });
 
   it('does not go on with an experiment that hits what was not counted, and puts that back too', async () => {
     const one = underTest(fisExperiment);
     const plan = await one.plan(spec);
     one.aws.fis.chooses = ['i-9'];
-    await assert.rejects(one.inject(plan), /experiment EXP1 has chosen i-9, which was not counted/);
+    await assert.rejects(one.inject(plan), /experiment EXP1 chose i-9, which the plan did not count/);
     await one.undo(plan);
     assert.equal(one.aws.instances.get('i-9')!.state, 'running');
     const other = underTest(fisExperiment);
@@ -134,8 +134,8 @@ describe('fis-experiment', () => {
 
   it('says that nobody sees a reboot where no etcd member shows it', async () => {
     const plan = await having({ actions: { again: { actionId: 'aws:ec2:reboot-instances', targets: { Instances: 'some' } } } }).plan(spec);
-    assert.match(plan.says, /reboot 2 of peer-4, peer-5, peer-6 \(undone: stopped, which can't be tried before, and instances started again\)$/);
-    assert.match(plan.unobservable!, /reaches no etcd member on these machines, by which it would see that they restart/);
+    assert.match(plan.says, /reboot 2 of peer-4, peer-5, peer-6 \(undone by stopping it, which can't be tested in advance, and starting the instances again\)$/);
+    assert.match(plan.unobservable!, /cannot reach an etcd member on these machines to check that they restart/);
     assert.ok(plan.targets.every(({ survives }) => survives));
   });
 });

@@ -8,7 +8,7 @@ describe('instance-isolate', () => {
   it('counts the isolated as taken, though they live', async () => {
     const { targets, says } = await underTest(instanceIsolate).plan(peer2);
     assert.deepEqual(targets.map(({ etcdMember, survives }) => [etcdMember, survives]), [['222', true]]);
-    assert.match(says, /connections that are open and tracked stay open/);
+    assert.match(says, /open, tracked connections stay open/);
   });
 
   it('leaves groups alone that somebody else set meanwhile', async () => {
@@ -16,7 +16,7 @@ describe('instance-isolate', () => {
     const plan = await one.plan(peer2);
     await one.inject(plan);
     one.aws.interfaces.get('eni-2')!.groups = ['sg-other'];
-    assert.match(await one.undo(plan), /peer-2 has groups that somebody else gave it \(sg-other\): left as it is; our security group is deleted/);
+    assert.match(await one.undo(plan), /peer-2 has security groups that someone else assigned \(sg-other\): left unchanged; deleted our security group/);
     assert.deepEqual(one.aws.interfaces.get('eni-2')!.groups, ['sg-other']);
   });
 
@@ -26,8 +26,8 @@ describe('instance-isolate', () => {
     const plan = await one.plan(peer2);
     await one.inject(plan);
     one.aws.securityGroups.delete('sg-other');
-    const said = 'peer-2 has its groups back, but for sg-other, which somebody has deleted';
-    assert.equal(await one.undo(plan), `${said}; our security group is deleted`);
+    const said = 'restored the security groups of peer-2, except sg-other, which someone has deleted';
+    assert.equal(await one.undo(plan), `${said}; deleted our security group`);
     assert.deepEqual([one.missed, one.aws.interfaces.get('eni-2')!.groups], [[said], ['sg-etcd']]);
   });
 
@@ -36,7 +36,7 @@ describe('instance-isolate', () => {
     const plan = await one.plan(peer2);
     await one.inject(plan);
     one.aws.securityGroups.delete('sg-etcd');
-    await assert.rejects(one.undo(plan), /^Error: peer-2 is still cut off: somebody has deleted all security groups that it had \(sg-etcd\); give its interface eni-2 others$/);
+    await assert.rejects(one.undo(plan), /^Error: peer-2 is still cut off: someone has deleted all of its original security groups \(sg-etcd\); assign other groups to its interface eni-2$/);
   });
 
   it('removes only its own group where somebody else has added one', async () => {
@@ -44,7 +44,7 @@ describe('instance-isolate', () => {
     const plan = await one.plan(peer2);
     await one.inject(plan);
     one.aws.interfaces.get('eni-2')!.groups = [...one.aws.interfaces.get('eni-2')!.groups, 'sg-other'];
-    assert.match(await one.undo(plan), /keeps what somebody else gave it \(sg-other\)/);
+    assert.match(await one.undo(plan), /keeps the groups that someone else assigned \(sg-other\)/);
     assert.deepEqual(one.aws.interfaces.get('eni-2')!.groups, ['sg-other']);
   });
 });

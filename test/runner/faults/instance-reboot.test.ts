@@ -19,7 +19,7 @@ describe('instance-reboot', () => {
     await one.inject(plan);
     assert.deepEqual(aws.changes, ['RebootInstances i-2 i-5']);
     assert.deepEqual(plan.targets.map(({ name, survives }) => [name, survives]), [['peer-2', true], ['peer-5', true]]);
-    assert.match(plan.says, /^reboot peer-2, peer-5 \(RebootInstances, not undone: they have to come up again\)$/);
+    assert.match(plan.says, /^reboot peer-2, peer-5 \(RebootInstances, not undone: they have to come back up\)$/);
   });
 
   it('finds the leader of etcd', async () => {
@@ -28,12 +28,12 @@ describe('instance-reboot', () => {
 
   it('is seen by an etcd member that takes no connection, though EC2 calls its machine running', async () => {
     const plan = await one.plan(two);
-    assert.deepEqual((await one.observe(plan)).map(({ took, says }) => [took, says]), [[false, 'peer-2 still takes connections'], [false, 'peer-5 still takes connections']]);
+    assert.deepEqual((await one.observe(plan)).map(({ took, says }) => [took, says]), [[false, 'peer-2 still accepts connections'], [false, 'peer-5 still accepts connections']]);
     await one.inject(plan);
     assert.equal(aws.instances.get('i-2')!.state, 'running');
     assert.deepEqual((await one.observe(plan)).map(({ took, says }) => [took, says]), [
-      [true, 'peer-2 took no connection while it restarted'],
-      [true, 'peer-5 took no connection while it restarted'],
+      [true, 'peer-2 accepted no connections while it restarted'],
+      [true, 'peer-5 accepted no connections while it restarted'],
     ]);
   });
 
@@ -54,6 +54,6 @@ describe('instance-reboot', () => {
   });
 
   it('says beforehand that nobody can see it where neither tells', async () => {
-    assert.match((await underTest(instanceReboot).plan(two)).unobservable!, /^the harness reaches no etcd member on these machines, by which it would see that they restart, and not all of them tell by themselves/);
+    assert.match((await underTest(instanceReboot).plan(two)).unobservable!, /^firedrill cannot reach an etcd member on these machines to check that they restart, and cannot read the boot id of all of them/);
   });
 });

@@ -6,10 +6,10 @@ import { underTest } from './fault-under-test.ts';
 const peer2 = { select: { names: ['peer-2'] } };
 
 describe('instance-stop', () => {
-  it('says that a group takes a stopped instance for dead, and counts it as lost then', async () => {
+  it('says that a group treats a stopped instance as dead, and counts it as lost then', async () => {
     const one = underTest(instanceStop);
     const plan = await one.plan(peer2);
-    assert.match(plan.says, /takes a stopped instance for dead and replaces peer-2/);
+    assert.match(plan.says, /treats a stopped instance as dead and replaces peer-2/);
     assert.equal(plan.targets[0]!.survives, undefined);
     one.aws.groups.delete('peer-2');
     assert.equal((await one.plan(peer2)).targets[0]!.survives, true);
@@ -20,7 +20,7 @@ describe('instance-stop', () => {
     one.aws.groups.get('peer-2')!.suspended = ['HealthCheck', 'ReplaceUnhealthy'];
     const { targets, says } = await one.plan(peer2);
     assert.equal(targets[0]!.survives, true);
-    assert.match(says, /\(StopInstances; started again afterwards\), without what was on its instance store, and with another public address/);
+    assert.match(says, /\(StopInstances; started again afterwards\); instance store data is lost, and the public address changes/);
   });
 
   it('counts it as living on in standby, which is there for this', async () => {
@@ -44,7 +44,7 @@ describe('instance-stop', () => {
     assert.doesNotMatch((await one.plan(peer2)).says, /kms/);
     one.aws.volumes.get('vol-2')!.kmsKey = 'arn:aws:kms:eu-west-1:123456789012:key/1';
     for (const fault of [instanceStop, volumeDetach]) {
-      assert.match((await underTest(fault, one.aws).plan(peer2)).says, /needs kms:CreateGrant on arn:aws:kms:eu-west-1:123456789012:key\/1, unless that is AWS's own key/);
+      assert.match((await underTest(fault, one.aws).plan(peer2)).says, /needs kms:CreateGrant on arn:aws:kms:eu-west-1:123456789012:key\/1, unless that key is managed by AWS/);
     }
   });
 
@@ -53,7 +53,7 @@ describe('instance-stop', () => {
     const plan = await one.plan(peer2);
     await one.inject(plan);
     one.aws.instances.get('i-2')!.state = 'terminated';
-    assert.match(await one.undo(plan), /^peer-2 was replaced by its group, or terminated: left as it is$/);
+    assert.match(await one.undo(plan), /^peer-2 was replaced by its group, or terminated: left unchanged$/);
     assert.deepEqual(one.aws.changes, ['CreateTags i-2', 'StopInstances i-2']);
   });
 });

@@ -22,7 +22,7 @@ describe('instance-terminate', () => {
     const one = underTest(instanceTerminate);
     const plan = await one.plan({ ...peer2, how: 'shutdown' });
     await one.inject(plan);
-    assert.match(plan.says, /TerminateInstances after a shutdown of the system/);
+    assert.match(plan.says, /TerminateInstances after an OS shutdown/);
     assert.deepEqual(one.aws.changes, ['TerminateInstances i-2 after a shutdown']);
   });
 
@@ -41,13 +41,13 @@ describe('instance-terminate', () => {
   it('objects to machines that are protected from termination', async () => {
     const one = underTest(instanceTerminate);
     one.aws.protected.add('i-2');
-    assert.match((await one.plan(peer2)).objections.join(), /^peer-2 is protected from termination; select others, or lift it with: aws ec2 modify-instance-attribute --instance-id i-2 /);
+    assert.match((await one.plan(peer2)).objections.join(), /^peer-2 is protected from termination; select other instances, or remove the protection with: aws ec2 modify-instance-attribute --instance-id i-2 /);
   });
 
   it('objects to machines that are protected from being stopped, as that keeps them from being terminated, too', async () => {
     const one = underTest(instanceTerminate);
     one.aws.unstoppable.add('i-2');
-    const refusal = 'peer-2 is protected from being stopped, and so from termination; select others, or lift it with: aws ec2 modify-instance-attribute --instance-id i-2 --no-disable-api-stop';
+    const refusal = 'peer-2 is protected from being stopped, and so from termination; select other instances, or remove the protection with: aws ec2 modify-instance-attribute --instance-id i-2 --no-disable-api-stop';
     assert.deepEqual((await one.plan(peer2)).objections, [refusal]);
     assert.deepEqual((await underTest(instanceStop, one.aws).plan(peer2)).objections, [refusal]);
   });
@@ -74,7 +74,7 @@ describe('instance-terminate', () => {
   it('objects to ending in order what has no group', async () => {
     const one = underTest(instanceTerminate);
     one.aws.groups.delete('peer-2');
-    assert.match((await one.plan({ ...peer2, how: 'orderly' })).objections.join(), /peer-2 belongs to no Auto Scaling Group/);
+    assert.match((await one.plan({ ...peer2, how: 'orderly' })).objections.join(), /peer-2 is not in an Auto Scaling Group/);
     assert.deepEqual((await one.plan(peer2)).objections, []);
   });
 });

@@ -38,38 +38,38 @@ describe('what is seen of a fault of Kubernetes', () => {
     readonly took: RegExp;
   }
   const cases: Readonly<Record<string, Case>> = {
-    'pod-kill': { fault: podKill, spec: web2, not: /^web-2 is there, and nothing ends it$/, took: /^web-2 is gone$/ },
-    'pod-evict': { fault: podEvict, spec: web2, not: /^web-2 is there/, took: /^web-2 is gone$/ },
-    'daemon-kill': { fault: daemonKill, spec: { select: { owner: 'daemonset/agent', node: 'node-2' } }, not: /^agent-2 is there/, took: /^agent-2 is gone$/ },
-    'node-drain': { fault: nodeDrain, spec: { select: { node: 'node-2' } }, not: /^node-2 takes new pods$|^web-2 is there/, took: /^node-2 takes no new pods$|^web-2 is gone$/ },
+    'pod-kill': { fault: podKill, spec: web2, not: /^web-2 still exists and is not terminating$/, took: /^web-2 is gone$/ },
+    'pod-evict': { fault: podEvict, spec: web2, not: /^web-2 still exists/, took: /^web-2 is gone$/ },
+    'daemon-kill': { fault: daemonKill, spec: { select: { owner: 'daemonset/agent', node: 'node-2' } }, not: /^agent-2 still exists/, took: /^agent-2 is gone$/ },
+    'node-drain': { fault: nodeDrain, spec: { select: { node: 'node-2' } }, not: /^node-2 is not cordoned$|^web-2 still exists/, took: /^node-2 is cordoned$|^web-2 is gone$/ },
     'deployment-scale': {
       fault: deploymentScale,
       spec: { select: { owner: 'deployment/web' }, to: 2 },
       not: /^deployment\/web has 6 pods$/,
       took: /^deployment\/web has 2 pods$/,
     },
-    'rollout-restart': { fault: rolloutRestart, spec: { select: { owner: 'deployment/web' } }, not: /^deployment\/web has another template by now$/, took: /^deployment\/web has 6 pods of the new template$/ },
-    'container-signal': { fault: containerSignal, spec: web2, not: /^my app \(7\) of web-2 runs on$/, took: /^my app \(7\) of web-2 is stopped$/ },
-    'daemon-stop': { fault: daemonStop, spec: { select: { owner: 'daemonset/agent', node: 'node-2' } }, not: /^my app \(7\) of agent-2 runs on$/, took: /^my app \(7\) of agent-2 is stopped$/ },
+    'rollout-restart': { fault: rolloutRestart, spec: { select: { owner: 'deployment/web' } }, not: /^deployment\/web now has a different template$/, took: /^deployment\/web has 6 pods with the new template$/ },
+    'container-signal': { fault: containerSignal, spec: web2, not: /^my app \(7\) of web-2 is still running$/, took: /^my app \(7\) of web-2 is stopped$/ },
+    'daemon-stop': { fault: daemonStop, spec: { select: { owner: 'daemonset/agent', node: 'node-2' } }, not: /^my app \(7\) of agent-2 is still running$/, took: /^my app \(7\) of agent-2 is stopped$/ },
     'cpu-throttle': { fault: cpuThrottle, spec: web2, not: /^app of web-2 has a CPU limit of 500m$/, took: /^app of web-2 has a CPU limit of 50m, and is throttled by it$/ },
-    'mesh-latency': { fault: meshLatency, spec: { select: { owner: 'daemonset/agent', node: 'node-2' } }, not: /^the proxy of agent-2 says that it delays none$/, took: /^the proxy of agent-2 says that it delays requests$/ },
+    'mesh-latency': { fault: meshLatency, spec: { select: { owner: 'daemonset/agent', node: 'node-2' } }, not: /^the proxy of agent-2 reports that it is not delaying requests$/, took: /^the proxy of agent-2 reports that it is delaying requests$/ },
     'network-deny': {
       fault: networkDeny,
       spec: web2,
       not: /^web-2 reaches the API server and \S+ reaches web-2 as before: does the network plugin enforce policies\?$/,
-      took: /^web-2 reached the API server and \S+ reached web-2 before, and neither does any more; connections that were open may have lived on$/,
+      took: /^web-2 reached the API server and \S+ reached web-2 before, but neither does any more; existing connections may have survived$/,
     },
     'network-deny of the way out': {
       fault: networkDeny,
       spec: { ...web2, direction: 'egress' },
       not: /^web-2 reaches the API server as before/,
-      took: /^web-2 reached the API server before, and does not any more; connections that were open may have lived on$/,
+      took: /^web-2 reached the API server before, but does not any more; existing connections may have survived$/,
     },
     'network-deny of the way in': {
       fault: networkDeny,
       spec: { ...web2, direction: 'ingress' },
       not: /^\S+ reaches web-2 as before/,
-      took: /^\S+ reached web-2 before, and does not any more; connections that were open may have lived on$/,
+      took: /^\S+ reached web-2 before, but does not any more; existing connections may have survived$/,
     },
   };
   for (const [name, { fault, spec, not, took }] of Object.entries(cases)) {
@@ -92,7 +92,7 @@ describe('what is seen of a fault of Kubernetes', () => {
   }
 
   it('a Deployment is neither scaled nor restarted before its controller has done something', async () => {
-    for (const [fault, says] of [[deploymentScale, 'deployment/web has 6 pods'], [rolloutRestart, 'deployment/web has 0 pods of the new template']] as const) {
+    for (const [fault, says] of [[deploymentScale, 'deployment/web has 6 pods'], [rolloutRestart, 'deployment/web has 0 pods with the new template']] as const) {
       const one = underTest(fault);
       const plan = await one.plan({ select: { owner: 'deployment/web' } });
       one.aws.kubernetes.controls = false;
@@ -127,9 +127,9 @@ describe('what is seen of a fault of Kubernetes', () => {
     const everyPod = [...underTest(networkDeny).aws.kubernetes.processes.keys()];
 
     for (const [who, helpless, nodesHaveTools, says] of [
-      ['another pod', ['web-2'], false, /^\S+ reached web-2 before, and does not any more; whether web-2 still reaches others could not be seen; /],
-      ['its node', ['web-2'], true, /^web-2 reached the API server and \S+ reached web-2 before, and neither does any more; /],
-      ['nodes for all pods', everyPod, true, /^web-2 reached the API server and \S+ reached web-2 before, and neither does any more; /],
+      ['another pod', ['web-2'], false, /^\S+ reached web-2 before, but does not any more; whether web-2 still reaches others could not be checked; /],
+      ['its node', ['web-2'], true, /^web-2 reached the API server and \S+ reached web-2 before, but neither does any more; /],
+      ['nodes for all pods', everyPod, true, /^web-2 reached the API server and \S+ reached web-2 before, but neither does any more; /],
     ] as const) {
       it(`is seen by ${who}, also that the network plugin enforces nothing`, async () => {
         for (const enforces of [true, false]) {
@@ -156,7 +156,7 @@ describe('what is seen of a fault of Kubernetes', () => {
     it('is said beforehand where nobody can see it', async () => {
       const one = withoutTools(...everyPod);
       one.aws.kubernetes.nodesHaveTools = false;
-      assert.match((await one.plan(web2)).unobservable!, /can't be seen: web-2 has no shell with nc, bash or curl; peer-2: sh: nsenter: not found; /);
+      assert.match((await one.plan(web2)).unobservable!, /enforces the policy: web-2 has no shell with nc, bash or curl; peer-2: sh: nsenter: not found; /);
     });
 
     it('is told by the others that are hit, as it is the same policy', async () => {
@@ -165,7 +165,7 @@ describe('what is seen of a fault of Kubernetes', () => {
       const plan = await one.plan({ select: { names: ['web-1', 'web-2'] } });
       assert.equal(plan.unobservable, undefined);
       await one.inject(plan);
-      assert.deepEqual((await seen(networkDeny, one, plan))['web-2'], { took: true, says: "web-2 can't be asked; the others are cut off" });
+      assert.deepEqual((await seen(networkDeny, one, plan))['web-2'], { took: true, says: "web-2 can't be checked; the others are cut off" });
     });
   });
 
@@ -174,19 +174,19 @@ describe('what is seen of a fault of Kubernetes', () => {
     const plan = await one.plan(web2);
     await one.inject(plan);
     one.aws.kubernetes.busy = false;
-    assert.deepEqual(await seen(cpuThrottle, one, plan), { 'web-2': { took: false, says: 'app of web-2 has a CPU limit of 50m, and uses no more than that' } });
+    assert.deepEqual(await seen(cpuThrottle, one, plan), { 'web-2': { took: false, says: 'app of web-2 has a CPU limit of 50m, and stays below it' } });
     one.aws.kubernetes.busy = undefined;
-    assert.deepEqual(await seen(cpuThrottle, one, plan), { 'web-2': { took: true, says: "app of web-2 has a CPU limit of 50m, and whether that holds it back can't be read there" } });
+    assert.deepEqual(await seen(cpuThrottle, one, plan), { 'web-2': { took: true, says: "app of web-2 has a CPU limit of 50m, but its throttling statistics can't be read" } });
     const [sighting] = await one.observe(plan);
     assert.equal(sighting!.partly, true, 'the verdict says so');
     one.aws.kubernetes.unstarted = failure(500, 'InternalError');
-    assert.deepEqual(await seen(cpuThrottle, one, plan), { 'web-2': { took: true, says: "app of web-2 has a CPU limit of 50m, and whether that holds it back can't be read there" } });
+    assert.deepEqual(await seen(cpuThrottle, one, plan), { 'web-2': { took: true, says: "app of web-2 has a CPU limit of 50m, but its throttling statistics can't be read" } });
   });
 
   it('where no command can be started in a container, the reason is not its image', async () => {
     const one = underTest(networkDeny);
     Object.assign(one.aws.kubernetes, { unstarted: failure(500, 'InternalError'), nodesHaveTools: false });
-    assert.match((await one.plan(web2)).unobservable!, /can't be seen: said 500 InternalError; /);
+    assert.match((await one.plan(web2)).unobservable!, /enforces the policy: said 500 InternalError; /);
     const { objections } = await underTest(containerSignal, one.aws).plan({ ...web2, signal: 'TERM' });
     assert.deepEqual(objections, ['web-2: said 500 InternalError']);
   });
@@ -195,10 +195,10 @@ describe('what is seen of a fault of Kubernetes', () => {
     const one = underTest(containerSignal);
     const plan = await one.plan({ ...web2, signal: 'TERM' });
     await one.inject(plan);
-    assert.deepEqual(await seen(containerSignal, one, plan), { 'web-2': { took: false, says: 'tini (1) of web-2 runs on' } });
+    assert.deepEqual(await seen(containerSignal, one, plan), { 'web-2': { took: false, says: 'tini (1) of web-2 is still running' } });
     one.aws.kubernetes.get('pods', 'web-2').status.containerStatuses[0].containerID = 'containerd://web-2-2';
-    assert.deepEqual(await seen(containerSignal, one, plan), { 'web-2': { took: true, says: 'app of web-2 has ended' } });
-    assert.match((await one.plan({ ...web2, signal: 'USR1' })).unobservable!, /what a process does on USR1 is its own affair/);
+    assert.deepEqual(await seen(containerSignal, one, plan), { 'web-2': { took: true, says: 'app of web-2 has exited' } });
+    assert.match((await one.plan({ ...web2, signal: 'USR1' })).unobservable!, /what a process does on USR1 is up to the program/);
   });
 
   it('a pod that a finalizer keeps in the API has ended once it serves nothing any more', async () => {
@@ -206,9 +206,9 @@ describe('what is seen of a fault of Kubernetes', () => {
     const plan = await one.plan(web2);
     const pod = one.aws.kubernetes.get('pods', 'web-2');
     pod.metadata.deletionTimestamp = '2026-11-23T10:00:00Z';
-    assert.deepEqual(await seen(podKill, one, plan), { 'web-2': { took: false, says: 'web-2 was told to end, and is still ready' } });
+    assert.deepEqual(await seen(podKill, one, plan), { 'web-2': { took: false, says: 'web-2 is terminating but still ready' } });
     pod.status.conditions[0].status = 'False';
-    assert.deepEqual(await seen(podKill, one, plan), { 'web-2': { took: true, says: 'web-2 is terminating, and not ready any more' } });
+    assert.deepEqual(await seen(podKill, one, plan), { 'web-2': { took: true, says: 'web-2 is terminating and no longer ready' } });
   });
 
   it('waits as long for a pod to end as its own grace asks', async () => {

@@ -14,11 +14,11 @@ describe('mesh-latency', () => {
     const one = underTest(meshLatency);
     const plan = await one.plan({ select, delay: '300ms', of: ['accounts.bank'], share: '50%' });
     assert.deepEqual(plan.objections, []);
-    assert.match(plan.says, /^delay 50% of requests for accounts\.bank by 300ms in agent-\d, agent-\d in shop on node-\d, node-\d \(undone: no delay\)$/);
+    assert.match(plan.says, /^delay 50% of requests for accounts\.bank by 300ms in agent-\d, agent-\d in shop on node-\d, node-\d \(undone by removing the delay\)$/);
     await one.inject(plan);
     assert.deepEqual(delaying(one.aws), plan.targets.map(({ name }) => name).sort());
     assert.deepEqual(JSON.parse(annotations(one.aws, delaying(one.aws)[0]!)[delayKeys.delay]!), { ms: 300, services: ['accounts.bank'], percent: 50 });
-    assert.match(await one.undo(plan), /^agent-\d delays nothing any more; agent-\d delays nothing any more$/);
+    assert.match(await one.undo(plan), /^removed the delay from agent-\d; removed the delay from agent-\d$/);
     assert.deepEqual(delaying(one.aws), []);
   });
 
@@ -31,11 +31,11 @@ describe('mesh-latency', () => {
     const one = underTest(meshLatency);
     const plan = await one.plan({ select });
     one.aws.kubernetes.delays = false;
-    await assert.rejects(one.inject(plan), /agent-\d: its proxy does not say that it delays requests \(annotation firedrill\.dev\/delay-in-force\)/);
+    await assert.rejects(one.inject(plan), /agent-\d: its proxy has not confirmed that it is delaying requests \(annotation firedrill\.dev\/delay-in-force\)/);
     for (const name of agents) if (annotations(one.aws, name)[delayKeys.delay] !== undefined) annotations(one.aws, name)[delayKeys.inForce] = 'still';
-    await assert.rejects(one.undo(plan), /agent-\d: its proxy does not say that it delays nothing any more/);
+    await assert.rejects(one.undo(plan), /agent-\d: its proxy has not confirmed that it has stopped delaying requests/);
     for (const name of delaying(one.aws)) delete annotations(one.aws, name)[delayKeys.inForce];
-    assert.match(await one.undo(plan), /delays nothing any more/);
+    assert.match(await one.undo(plan), /removed the delay/);
   });
 
   it('is told only once that it is over, however often the undo is tried', async () => {
@@ -43,9 +43,9 @@ describe('mesh-latency', () => {
     const plan = await one.plan({ select });
     await one.inject(plan);
     one.aws.kubernetes.delays = false;
-    await assert.rejects(one.undo(plan), /does not say that it delays nothing any more/);
+    await assert.rejects(one.undo(plan), /has not confirmed that it has stopped delaying requests/);
     one.aws.changes.length = 0;
-    await assert.rejects(one.undo(plan), /does not say that it delays nothing any more/);
+    await assert.rejects(one.undo(plan), /has not confirmed that it has stopped delaying requests/);
     assert.deepEqual(one.aws.changes, []);
   });
 
@@ -54,7 +54,7 @@ describe('mesh-latency', () => {
     const plan = await one.plan({ select: { names: ['agent-1'] } });
     await one.inject(plan);
     annotations(one.aws, 'agent-1')[delayKeys.delay] = '{"ms":1}';
-    assert.equal(await one.undo(plan), 'agent-1 was told to delay by somebody else: left as it is');
+    assert.equal(await one.undo(plan), 'agent-1 has a delay set by someone else: left unchanged');
     assert.equal(annotations(one.aws, 'agent-1')[delayKeys.delay], '{"ms":1}');
     assert.equal(annotations(one.aws, 'agent-1')['firedrill.dev/run'], undefined);
   });
@@ -67,7 +67,7 @@ describe('mesh-latency', () => {
     assert.deepEqual(one.spared, ['uid-pods-agent-1']);
     Object.assign(one.aws.kubernetes.get('pods', 'agent-2').metadata, { uid: 'another', annotations: {} });
     one.aws.changes.length = 0;
-    assert.equal(await one.undo(plan), 'nothing to undo: no pod carries the annotations of this run');
+    assert.equal(await one.undo(plan), 'nothing to undo: no pod has the annotations of this run');
     assert.deepEqual(one.aws.changes, []);
   });
 
@@ -79,8 +79,8 @@ describe('mesh-latency', () => {
   });
 
   const objections: [name: string, change: (aws: FakeAws) => void, says: RegExp][] = [
-    ['a proxy that cannot be told', (aws) => delete annotations(aws, 'agent-1')[delayKeys.takes], /pod agent-1 does not say that it can be told to delay: it has no annotation firedrill\.dev\/takes-delay: "true"/],
-    ['one that delays already', (aws) => (annotations(aws, 'agent-1')[delayKeys.delay] = '{}'), /pod agent-1 has been told to delay by somebody else: \{\}/],
+    ['a proxy that cannot be told', (aws) => delete annotations(aws, 'agent-1')[delayKeys.takes], /pod agent-1 does not support delays: it lacks the annotation firedrill\.dev\/takes-delay: "true"/],
+    ['one that delays already', (aws) => (annotations(aws, 'agent-1')[delayKeys.delay] = '{}'), /pod agent-1 already has a delay set by someone else: \{\}/],
     ['one of another run', (aws) => (annotations(aws, 'agent-1')['firedrill.dev/run'] = 'run-0'), /pod agent-1 carries the tags of run run-0/],
   ];
   for (const [name, change, says] of objections) {

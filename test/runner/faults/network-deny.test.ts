@@ -32,14 +32,14 @@ describe('network-deny', () => {
     const one = underTest(networkDeny);
     one.aws.kubernetes.get('pods', 'web-1').spec.hostNetwork = true;
     const { objections, before, unobservable } = await one.plan({ select: { names: ['web-1', 'web-2'] } });
-    assert.deepEqual([objections, before, unobservable], [["web-1 uses its node's network, which policies don't touch"], undefined, undefined]);
+    assert.deepEqual([objections, before, unobservable], [["web-1 uses the host network, which policies don't apply to"], undefined, undefined]);
   });
 
   const policy = (name: string, spec: object) => ({ metadata: { name, namespace: 'shop' }, spec: { podSelector: {}, ...spec } });
   const others: [name: string, policies: readonly object[], spec: object, says: readonly RegExp[]][] = [
-    ['allows what is to be cut', [policy('open', { ingress: [{}], egress: [{}], policyTypes: ['Ingress', 'Egress'] })], {}, [/^Ingress of web-1 is allowed by network policy open in shop, and policies add up: .*; use another fault, such as pod-kill$/]],
+    ['allows what is to be cut', [policy('open', { ingress: [{}], egress: [{}], policyTypes: ['Ingress', 'Egress'] })], {}, [/^Ingress of web-1 is allowed by network policy open in shop, and policies are additive: .*; use another fault, such as pod-kill$/]],
     ['allows one way in, where the other can be cut', [policy('open', { ingress: [{}], policyTypes: ['Ingress'] })], {}, [/cut egress only \(direction: egress\)$/]],
-    ['cuts it off already', [policy('none', { policyTypes: ['Ingress', 'Egress'] })], {}, [/^web-1 is cut off already, by network policy none in shop: nothing would change$/]],
+    ['cuts it off already', [policy('none', { policyTypes: ['Ingress', 'Egress'] })], {}, [/^web-1 is already cut off by network policy none in shop: nothing would change$/]],
     ['is about the other way', [policy('open', { ingress: [{}], policyTypes: ['Ingress'] })], { direction: 'egress' }, []],
     ['is about other pods', [policy('open', { podSelector: { matchExpressions: [{ key: 'app', operator: 'NotIn', values: ['web'] }] }, ingress: [{}] })], {}, []],
     ['is about pods of this kind', [policy('open', { podSelector: { matchLabels: { app: 'web' }, matchExpressions: [{ key: 'app', operator: 'Exists' }] }, ingress: [{}] })], {}, [/allowed by network policy open/]],

@@ -23,7 +23,7 @@ describe('node-drain', () => {
     const one = underTest(nodeDrain, aws);
     const plan = await one.plan({ select: { node: 'node-2' } });
     await one.inject(plan);
-    assert.equal(await one.undo(plan), 'nothing to uncordon: all were cordoned before');
+    assert.equal(await one.undo(plan), 'nothing to uncordon: all were already cordoned');
     assert.equal(aws.kubernetes.get('nodes', 'node-2').spec.unschedulable, true);
   });
 
@@ -33,14 +33,14 @@ describe('node-drain', () => {
     await one.inject(plan);
     const node = one.aws.kubernetes.get('nodes', 'node-2');
     delete node.spec.unschedulable;
-    assert.equal(await one.undo(plan), 'node-2 was uncordoned by somebody else');
+    assert.equal(await one.undo(plan), 'node-2 was uncordoned by someone else');
 
     const another = underTest(nodeDrain);
     const second = await another.plan({ select: { node: 'node-2' } });
     await another.inject(second);
     const anew = another.aws.kubernetes.get('nodes', 'node-2');
     Object.assign(anew.metadata, { uid: 'another', annotations: {} });
-    assert.equal(await another.undo(second), 'nothing to uncordon: no node carries the annotations of this run');
+    assert.equal(await another.undo(second), 'nothing to uncordon: no node has the annotations of this run');
     assert.equal(another.aws.kubernetes.get('nodes', 'node-2').spec.unschedulable, true, 'its own cordon stays');
   });
 
@@ -58,8 +58,8 @@ describe('node-drain', () => {
     const aws = new FakeAws();
     aws.kubernetes.budgetRefusals.set('web-2', 1_000);
     const one = underTest(nodeDrain, aws);
-    assert.match((await one.plan({ select: { node: 'node-2' } })).says, /; as it is now, nothing would be evicted: its disruption budget keeps web-2 in shop$/);
-    assert.match((await one.plan({ select: { names: ['node-1', 'node-2'] } })).says, /; as it is now, its disruption budget keeps web-2 in shop$/);
+    assert.match((await one.plan({ select: { node: 'node-2' } })).says, /; right now, nothing would be evicted: its disruption budget protects web-2 in shop$/);
+    assert.match((await one.plan({ select: { names: ['node-1', 'node-2'] } })).says, /; right now, its disruption budget protects web-2 in shop$/);
   });
 
   it('leaves a pod where it is that nothing makes anew, unless the drill says otherwise', async () => {

@@ -23,6 +23,6 @@ describe('node-loss', () => {
     aws.kubernetes.get('nodes', 'node-2').spec.providerID = 'aws:///eu-west-1a/i-0elsewhere';
     aws.instances.get('i-3')!.volumes = [{ id: 'vol-3', device: '/dev/xvdf', deleteOnTermination: true }];
     const { objections } = await underTest(nodeLoss, aws).plan({ select: { zone: 'eu-west-1a' } });
-    assert.match(objections.join('\n'), /node-1 has no spec.providerID[^]*node-2 is instance i-0elsewhere, which EC2 does not tell of[^]*vol-3.*DeleteOnTermination/);
+    assert.match(objections.join('\n'), /node-1 has no spec.providerID[^]*node-2 is instance i-0elsewhere, which EC2 does not list[^]*vol-3.*DeleteOnTermination/);
   });
 });

@@ -92,7 +92,7 @@ describe('a fault on EC2 that never tells of its tags, with IPv6', () => {
     const GroupIds = (await machine()).SecurityGroups!.map(({ GroupId }) => GroupId!);
     const [group] = (await lab.ec2.send(new DescribeSecurityGroupsCommand({ GroupIds }))).SecurityGroups!;
     assert.deepEqual([group!.IpPermissions, group!.IpPermissionsEgress], [[], []]);
-    assert.match(await undo(), /has its groups back; our security group is deleted$/);
+    assert.match(await undo(), /restored the security groups of \S+; deleted our security group$/);
     assert.deepEqual(await network(), before);
   });
 
@@ -106,7 +106,7 @@ describe('a fault on EC2 that never tells of its tags, with IPv6', () => {
     const incoming = acl!.Entries!.filter(({ Egress, RuleNumber = 0 }) => !Egress && RuleNumber < 32_767).map(({ RuleAction, CidrBlock, Ipv6CidrBlock }) => `${RuleAction} ${CidrBlock ?? Ipv6CidrBlock}`);
     const denied = ['10.200.1.0/24', '10.200.3.0/24', '2001:db8:0:c801::/64', '2001:db8:0:c803::/64', '2001:db8:0:c8ff::/64'];
     assert.deepEqual(incoming, [...denied.map((cidr) => `deny ${cidr}`), 'allow 0.0.0.0/0', 'allow ::/0']);
-    assert.match(await undo(), /our network ACL is deleted$/);
+    assert.match(await undo(), /deleted our network ACL$/);
     assert.deepEqual(await network(), before);
   });
 
@@ -126,7 +126,7 @@ describe('a fault on EC2 that never tells of its tags, with IPv6', () => {
     const cutOff = async () => new Set((await lab.ec2.send(new DescribeNetworkAclsCommand({}))).NetworkAcls!.flatMap(({ IsDefault, Associations = [] }) => (IsDefault ? [] : Associations.map(({ SubnetId }) => SubnetId))));
     const plan = await planFor(zonePartition, { scope: 'all', select: { names: [instance], zone: zones[0] } });
     assert.deepEqual([plan.targets, plan.bystanders!].map((some) => some.map(({ id }) => id)), [[instance, other], [other]]);
-    assert.match(plan.says, /; also in there, and cut off with it: ELB app\/web\/\w+$/);
+    assert.match(plan.says, /; also in these subnets and cut off: ELB app\/web\/\w+$/);
     let undo = await breakBy(zonePartition, { scope: 'all', select: { names: [instance], zone: zones[0] } });
     assert.deepEqual(await cutOff(), new Set([(await machine()).SubnetId, further]));
     await undo();
@@ -165,7 +165,7 @@ describe('a fault on EC2 that never tells of its tags, with IPv6', () => {
       };
       const before = groups();
       lab.denied.add(right);
-      await assert.rejects(breakBy(fault, { select: { names: ['peer-1'] } }), { exitCode: 3, message: `refused: its undo needs ${right}${on} for peer-1, which these credentials may not do; grant it, see firedrill permissions` });
+      await assert.rejects(breakBy(fault, { select: { names: ['peer-1'] } }), { exitCode: 3, message: `refused: its undo needs ${right}${on} for peer-1, which these credentials lack; grant it, see firedrill permissions` });
       assert.deepEqual(groups(), before);
       lab.denied.clear();
       const undo = await breakBy(fault, { select: { names: ['peer-1'] } });

@@ -10,7 +10,7 @@ describe('pod-evict', () => {
     await one.inject(plan);
     assert.deepEqual(one.aws.changes, ['create pods/eviction web-2', 'create pods/eviction web-3']);
     assert.deepEqual(one.spared, []);
-    assert.match(one.notes.join('\n'), /the eviction of web-3 in shop is refused, trying again.*429[^]*web-3 in shop was evicted after 4 refusals/);
+    assert.match(one.notes.join('\n'), /the eviction of web-3 in shop was refused, retrying.*429[^]*web-3 in shop was evicted after 4 refusals/);
   });
 
   it('takes a refusal until its deadline for an answer: the pod is spared', async () => {
@@ -21,7 +21,7 @@ describe('pod-evict', () => {
     await one.inject(plan);
     assert.deepEqual(one.aws.changes, ['create pods/eviction web-2']);
     assert.deepEqual(one.spared, ['uid-pods-web-3']);
-    assert.match(one.notes.join('\n'), /web-3 in shop was not evicted: refused \d+ times, as its disruption budget asks/);
+    assert.match(one.notes.join('\n'), /web-3 in shop was not evicted: its disruption budget refused \d+ times/);
   });
 
   it('waits for no budget any more once the run is to end, and holds up no undo before', async () => {
@@ -35,7 +35,7 @@ describe('pod-evict', () => {
     await one.inject(plan, 'run-1', { stopping: stopping.signal, allMarked: () => void said.push('all is marked') });
     assert.equal(one.clock.now() - fromMs, 20_000);
     assert.deepEqual([one.aws.changes, one.spared, said], [[], ['uid-pods-web-3'], ['all is marked']]);
-    assert.match(one.notes.at(-1)!, /web-3 in shop was not evicted: refused \d+ times/);
+    assert.match(one.notes.at(-1)!, /web-3 in shop was not evicted: its disruption budget refused \d+ times/);
   });
 
   it('looks at the uid first: an eviction that fails on it would use the budget up', async () => {
@@ -53,11 +53,11 @@ describe('evictions', () => {
     const one = underTest(podEvict);
     const plan = await one.plan({ select: { names: ['web-2'] } });
     one.aws.kubernetes.twoBudgets.add('web-2');
-    assert.match((await one.plan({ select: { names: ['web-2'] } })).objections[0]!, /^web-2 is selected by more than one disruption budget, and the API evicts no such pod/);
+    assert.match((await one.plan({ select: { names: ['web-2'] } })).objections[0]!, /^web-2 matches more than one disruption budget, so the API will not evict it/);
     one.aws.kubernetes.reads.length = 0;
     await one.inject(plan);
     assert.equal(one.aws.kubernetes.reads.filter((read) => read === 'create pods/eviction').length, 1);
     assert.deepEqual(one.spared, ['uid-pods-web-2']);
-    assert.match(one.notes[0]!, /more than one disruption budget selects it, and the API evicts no such pod; leave it one, or use pod-kill/);
+    assert.match(one.notes[0]!, /does not evict a pod that matches more than one disruption budget; keep only one budget, or use pod-kill/);
   });
 });

@@ -35,7 +35,7 @@ describe('pod-kill', () => {
   it('deletes by uid with the grace of the drill, and tells what makes new ones', async () => {
     const one = underTest(podKill);
     const plan = await one.plan({ select: { names: ['web-2'] }, graceSeconds: 0 });
-    assert.match(plan.says, /^delete web-2 in shop with a grace of 0 s \(not undone: deployment\/web makes a new one\)/);
+    assert.match(plan.says, /^delete web-2 in shop with a grace period of 0 s \(not undone: deployment\/web creates a new one\)/);
     await one.inject(plan);
     assert.deepEqual(one.aws.changes, ['delete pods web-2 grace 0']);
   });
@@ -70,7 +70,7 @@ describe('pod-kill', () => {
     const aws = new FakeAws();
     aws.kubernetes.pod('etcd-node-1', {}, 1, undefined, { metadata: { annotations: { 'kubernetes.io/config.mirror': 'x' } } });
     const { objections } = await underTest(podKill, aws).plan({ select: { names: ['etcd-node-1'] } });
-    assert.match(objections[0]!, /etcd-node-1 is a static pod of node node-1: the API can't end it; use node-loss/);
+    assert.match(objections[0]!, /etcd-node-1 is a static pod on node node-1: the API can't stop it; use node-loss/);
   });
 
   it('leaves pods alone that have ended or are ending', async () => {

@@ -42,8 +42,8 @@ describe('rollout-restart', () => {
   });
 
   const still: [name: string, owner: string, change: (aws: FakeAws) => void, says: RegExp][] = [
-    ['is paused', 'deployment/web', (aws) => (aws.kubernetes.get('deployments', 'web').spec.paused = true), /is paused: nothing would restart its pods before kubectl rollout resume deployment\/web$/],
-    ['has no pods', 'deployment/web', (aws) => (aws.kubernetes.get('deployments', 'web').spec.replicas = 0), /has no pods that could be restarted$/],
+    ['is paused', 'deployment/web', (aws) => (aws.kubernetes.get('deployments', 'web').spec.paused = true), /is paused: nothing would restart its pods until you run kubectl rollout resume deployment\/web$/],
+    ['has no pods', 'deployment/web', (aws) => (aws.kubernetes.get('deployments', 'web').spec.replicas = 0), /has no pods to restart$/],
     [
       'updates none of its pods',
       'statefulset/db',

@@ -17,7 +17,7 @@ describe('volume-detach', () => {
     const plan = await one.plan(peer2);
     await one.inject(plan);
     one.aws.volumes.get('vol-2')!.attachment = { instanceId: 'i-9', state: 'attached', device: '/dev/xvdf' };
-    assert.match(await one.undo(plan), /vol-2 is attached to i-9 by now: left there/);
+    assert.match(await one.undo(plan), /vol-2 is now attached to i-9: left there/);
     assert.ok(!one.aws.changes.includes('AttachVolume vol-2'));
   });
 
@@ -27,7 +27,7 @@ describe('volume-detach', () => {
     one.aws.meddle = (what) => (what.startsWith('DetachVolume') ? 'ignored' : undefined);
     await one.inject(plan);
     one.clock.schedule(one.clock.now() + 10_000, () => Object.assign(one.aws.volumes.get('vol-2')!, { state: 'available', attachment: undefined }));
-    assert.equal(await one.undo(plan), 'attached vol-2 to peer-2 again');
+    assert.equal(await one.undo(plan), 'reattached vol-2 to peer-2');
     await one.clock.advance(10_000);
     assert.equal(one.aws.volumes.get('vol-2')!.attachment?.instanceId, 'i-2');
   });
@@ -46,7 +46,7 @@ describe('volume-detach', () => {
     const plan = await one.plan(peer2);
     await one.inject(plan);
     one.aws.instances.get('i-2')!.state = 'terminated';
-    assert.match(await one.undo(plan), /peer-2 \(i-2\) is gone, and its replacement attaches it/);
+    assert.match(await one.undo(plan), /peer-2 \(i-2\) is gone, and its replacement will attach it/);
     assert.ok(!one.aws.changes.includes('AttachVolume vol-2'));
   });
 
@@ -80,7 +80,7 @@ describe('volume-detach', () => {
   });
 
   it('says beforehand that a device name may be taken until a reboot, as the volume goes by force', async () => {
-    assert.match((await underTest(volumeDetach).plan(peer2)).says, /DetachVolume with force, undone by AttachVolume .*; a system may need a reboot before it takes a device name again\)$/);
+    assert.match((await underTest(volumeDetach).plan(peer2)).says, /DetachVolume with force, undone by AttachVolume .*; the OS may need a reboot before it can reuse the device name\)$/);
   });
 
   it('takes only data volumes', async () => {

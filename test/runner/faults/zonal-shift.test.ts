@@ -9,11 +9,11 @@ describe('zonal-shift', () => {
   it('moves traffic away by the id of the zone, and is in force once the name leads nowhere there', async () => {
     const one = underTest(zonalShift);
     const plan = await one.plan(spec);
-    assert.equal(plan.says, 'move traffic of load balancer front away from eu-west-1b (StartZonalShift, undone by CancelZonalShift, which can\'t be tried before; it ends by itself after 16 min)');
-    assert.deepEqual((await one.observe(plan)).map(({ took, says }) => [took, says]), [[false, 'the name of load balancer front leads on into eu-west-1b']]);
+    assert.equal(plan.says, 'move traffic of load balancer front away from eu-west-1b (StartZonalShift, undone by CancelZonalShift, which can\'t be tested in advance; it expires after 16 min)');
+    assert.deepEqual((await one.observe(plan)).map(({ took, says }) => [took, says]), [[false, 'the name of load balancer front still resolves to an address in eu-west-1b']]);
     await one.inject(plan);
     assert.deepEqual(one.aws.shifts.inForce().map(({ resource, awayFrom, comment }) => [resource, awayFrom, comment]), [[front.arn, 'euw1-az2', 'firedrill run-1 f staging k d']]);
-    assert.deepEqual((await one.observe(plan)).map(({ took, says }) => [took, says]), [[true, 'the name of load balancer front leads nowhere in eu-west-1b']]);
+    assert.deepEqual((await one.observe(plan)).map(({ took, says }) => [took, says]), [[true, 'the name of load balancer front no longer resolves to an address in eu-west-1b']]);
     assert.equal(await one.undo(plan), 'traffic of load balancer front may go to eu-west-1b again');
     assert.deepEqual([one.aws.shifts.inForce(), one.missed], [[], []]);
   });
@@ -29,13 +29,13 @@ describe('zonal-shift', () => {
   it('objects where no shift is allowed, and where traffic is moved already', async () => {
     const one = underTest(zonalShift);
     await one.inject(await one.plan({ ...spec, select: { zone: 'eu-west-1a' } }), 'another-run');
-    assert.match((await one.plan(spec)).objections.join(), /^traffic of load balancer front is moved away from euw1-az1 already; cancel that first/);
+    assert.match((await one.plan(spec)).objections.join(), /^traffic of load balancer front is already shifted away from euw1-az1; cancel that shift first/);
     one.aws.shifts.closed.add(front.arn);
-    assert.deepEqual((await one.plan(spec)).objections, ['load balancer front allows no zonal shift; set its attribute zonal_shift.config.enabled to true']);
+    assert.deepEqual((await one.plan(spec)).objections, ['load balancer front does not allow zonal shifts; set its attribute zonal_shift.config.enabled to true']);
   });
 
   it('wants a zone, and says which load balancers are there when it finds none of that name', async () => {
-    await assert.rejects(underTest(zonalShift).plan({ select: { names: ['front'] } }), /response f: select\.zone is missing; give the zone that traffic is to be moved away from, such as \$zone/);
+    await assert.rejects(underTest(zonalShift).plan({ select: { names: ['front'] } }), /response f: select\.zone is missing; give the zone to move traffic away from, such as \$zone/);
     await assert.rejects(underTest(zonalShift).plan({ select: { names: ['back'], zone: 'eu-west-1b' } }), /matches no load balancer in eu-west-1b; there are front/);
   });
 
@@ -57,8 +57,8 @@ describe('zonal-shift', () => {
     const client = one.aws.shifts.client();
     await client.cancel(one.aws.shifts.inForce()[0]!.id);
     await client.start({ resource: front.arn, awayFrom: 'euw1-az3', comment: 'by hand', minutes: 60 });
-    assert.equal(await one.undo(plan), 'nothing to undo: the shift had ended before');
-    assert.deepEqual(one.missed, ['somebody else has moved traffic of load balancer front away from euw1-az3 meanwhile']);
+    assert.equal(await one.undo(plan), 'nothing to undo: the shift had already ended');
+    assert.deepEqual(one.missed, ['someone else has shifted traffic of load balancer front away from euw1-az3 in the meantime']);
     assert.equal(one.aws.shifts.inForce().length, 1);
   });
 });

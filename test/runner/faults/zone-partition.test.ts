@@ -27,7 +27,7 @@ describe('zone-partition', () => {
   it('names machines in its subnets that EC2 does not list', async () => {
     const one = underTest(zonePartition);
     one.aws.interfaces.set('eni-auto', { id: 'eni-auto', instance: 'i-managed', subnet: 'subnet-b', vpc: 'vpc-1', groups: [] });
-    assert.match((await one.plan(zoneB)).says, /cut off with it: i-managed$/);
+    assert.match((await one.plan(zoneB)).says, /subnets and cut off: i-managed$/);
   });
 
   it('denies the other zones in both directions and allows the rest', async () => {
@@ -56,7 +56,7 @@ describe('zone-partition', () => {
     one.aws.interfaces.set('eni-nat', { id: 'eni-nat', instance: undefined, subnet: 'subnet-b2', vpc: 'vpc-1', groups: [], description: 'Interface for NAT Gateway nat-1' });
     const plan = await one.plan({ select: { names: ['peer-4'], zone: 'eu-west-1b' } });
     assert.deepEqual([plan.targets, plan.bystanders!].map((some) => some.map(({ name }) => name)), [['peer-4', 'peer-5'], ['peer-5']]);
-    assert.match(plan.says, /; peer-5 also has an interface in subnet-b3, which is not cut off; also in there, and cut off with it: Interface for NAT Gateway nat-1$/);
+    assert.match(plan.says, /; peer-5 also has an interface in subnet-b3, which is not cut off; also in these subnets and cut off: Interface for NAT Gateway nat-1$/);
     await one.inject(plan);
     assert.deepEqual(subnetsOf(one.aws, 'acl-main'), ['subnet-a', 'subnet-c']);
     await one.undo(plan);
@@ -102,7 +102,7 @@ describe('zone-partition', () => {
     assert.deepEqual((await one.plan(zoneB)).objections, []);
     one.aws.moreCidrs[0]!.push('10.202.0.0/24');
     const { objections } = await one.plan(zoneB);
-    assert.match(objections[0]!, /^20 outbound rules are needed .* an ACL holds 19 besides its last; use scope: all$/);
+    assert.match(objections[0]!, /^20 outbound rules are needed .* an ACL only holds 19 besides its default rule; use scope: all$/);
     assert.deepEqual((await one.plan({ ...zoneB, scope: 'all' })).objections, []);
   });
 
@@ -111,14 +111,14 @@ describe('zone-partition', () => {
     one.aws.moreCidrs = [[...Array.from({ length: 14 }, (_, index) => `10.201.${index}.0/24`), '2001:db8:0:a::/64'], [], []];
     assert.deepEqual((await one.plan(zoneB)).objections, []);
     one.aws.moreCidrs[0]!.push('2001:db8:0:b::/64');
-    assert.match((await one.plan(zoneB)).objections[0]!, /^19 outbound rules are needed .* an ACL holds 18 besides its last; use scope: all$/);
+    assert.match((await one.plan(zoneB)).objections[0]!, /^19 outbound rules are needed .* an ACL only holds 18 besides its default rule; use scope: all$/);
   });
 
   it('finds the zone of the leader, with all that stands there', async () => {
     const { targets, says } = await underTest(zonePartition).plan({ select: { role: 'etcd', leader: true } });
     assert.deepEqual(targets.map(({ name }) => name), ['peer-1', 'peer-2', 'peer-3']);
     assert.match(says, /cut eu-west-1a off/);
-    await assert.rejects(underTest(zonePartition).plan({ select: { role: 'etcd' } }), /say which zone is cut off/);
+    await assert.rejects(underTest(zonePartition).plan({ select: { role: 'etcd' } }), /choose the zone to cut off/);
   });
 
   it('cuts only the subnets off that have the tags it was given', async () => {
@@ -140,7 +140,7 @@ describe('zone-partition', () => {
     const plan = await one.plan(zoneB);
     await one.inject(plan);
     ourAcl(one.aws).rules.push({ number: 50, egress: false, action: 'allow', cidr: '0.0.0.0/0' });
-    assert.match(await one.undo(plan), /somebody has edited the network ACL .*: in 50 allow.*subnet-b has acl-main back; our network ACL is deleted/);
+    assert.match(await one.undo(plan), /someone has edited network ACL .*: in 50 allow.*restored subnet subnet-b to acl-main; deleted our network ACL/);
     assert.deepEqual(subnetsOf(one.aws, 'acl-main'), ['subnet-a', 'subnet-b', 'subnet-c']);
   });
 
@@ -151,7 +151,7 @@ describe('zone-partition', () => {
     await one.inject(plan);
     ourAcl(one.aws).ties = {};
     one.aws.acls.get('acl-theirs')!.ties = { 'subnet-b': 'aclassoc-theirs' };
-    assert.match(await one.undo(plan), /subnet-b was put under acl-theirs by somebody else: left as it is; our network ACL is deleted/);
+    assert.match(await one.undo(plan), /subnet-b was moved to acl-theirs by someone else: left unchanged; deleted our network ACL/);
     assert.deepEqual(subnetsOf(one.aws, 'acl-theirs'), ['subnet-b']);
   });
 
@@ -162,7 +162,7 @@ describe('zone-partition', () => {
     ourAcl(one.aws).tags = {};
     await assert.rejects(one.undo(plan, 'run-2'), /aws ec2 replace-network-acl-association --association-id aclassoc-new2 --network-acl-id acl-main/);
     assert.deepEqual(subnetsOf(one.aws, 'acl-main'), ['subnet-a', 'subnet-c']);
-    assert.match(await one.undo(plan), /subnet-b has acl-main back; our network ACL is deleted/);
+    assert.match(await one.undo(plan), /restored subnet subnet-b to acl-main; deleted our network ACL/);
     assert.deepEqual(subnetsOf(one.aws, 'acl-main'), ['subnet-a', 'subnet-b', 'subnet-c']);
   });
 
@@ -172,7 +172,7 @@ describe('zone-partition', () => {
     await one.inject(plan);
     one.aws.acls.get('acl-main')!.ties = { 'subnet-a': 'aclassoc-a' };
     ourAcl(one.aws).ties['subnet-c'] = 'aclassoc-c';
-    await assert.rejects(one.undo(plan), /somebody has put subnet-c under our network ACL/);
+    await assert.rejects(one.undo(plan), /someone has associated subnet-c with our network ACL/);
     assert.deepEqual(subnetsOf(one.aws, 'acl-main'), ['subnet-a', 'subnet-b']);
   });
 
@@ -181,7 +181,7 @@ describe('zone-partition', () => {
     const plan = await one.plan(zoneB);
     one.aws.acls.get('acl-main')!.ties = { 'subnet-a': 'aclassoc-a', 'subnet-c': 'aclassoc-c' };
     one.aws.acls.set('acl-theirs', { id: 'acl-theirs', vpc: 'vpc-1', tags: {}, rules: [], ties: { 'subnet-b': 'aclassoc-theirs' } });
-    await assert.rejects(one.inject(plan), /subnet subnet-b has another network ACL \(acl-theirs\) than when this was planned \(acl-main\)/);
+    await assert.rejects(one.inject(plan), /subnet subnet-b has a different network ACL \(acl-theirs\) than at planning time \(acl-main\)/);
     assert.deepEqual(subnetsOf(one.aws, 'acl-theirs'), ['subnet-b']);
   });
 });

@@ -26,7 +26,7 @@ describe('zone-power-loss', () => {
     one.aws.groups.get('peer-5')!.suspended = ['Launch', 'AZRebalance'];
     const plan = await one.plan(zoneB);
     await one.inject(plan);
-    assert.match(await one.undo(plan), /1 had it suspended before and were left as they were/);
+    assert.match(await one.undo(plan), /1 already had it suspended and were left unchanged/);
     assert.deepEqual([...one.aws.groups.values()].flatMap(({ suspended }) => suspended), ['Launch', 'AZRebalance']);
   });
 
@@ -45,6 +45,6 @@ describe('zone-power-loss', () => {
     const { objections } = await one.plan(zoneB);
     assert.match(objections.join('\n'), /peer-4 spans eu-west-1a, eu-west-1b/);
     assert.match(objections.join('\n'), /vol-5 .* has DeleteOnTermination: true/);
-    await assert.rejects(one.plan({ select: { role: 'etcd' } }), /say which zone loses its power, with select.zone/);
+    await assert.rejects(one.plan({ select: { role: 'etcd' } }), /choose the zone that loses power with select.zone/);
   });
 });

@@ -48,7 +48,7 @@ describe('what follows from a plan', () => {
 
   it('with the leader lost, writes wait for an election', async () => {
     const expected = await of({ kind: 'instance-terminate', select: { names: ['i-1'] } });
-    assert.deepEqual([expected.get('writes')!.verdict, expected.get('writes')!.says], [undefined, 'the leader may be hit, and another one has to be elected']);
+    assert.deepEqual([expected.get('writes')!.verdict, expected.get('writes')!.says], [undefined, 'the leader may be hit, which would force an election']);
   });
 
   it('what is only cut off is down for as long as the drill says', async () => {

@@ -274,7 +274,7 @@ describe('a probe that cannot work as the drill has it', () => {
     const scenario = sampleScenario({ probes, faults: [{ id: 'f', kind: 'stop', at: 0 }] });
     const kinds = { ...serviceKinds(new Service()), probes: { http } };
     const prepared = prepare({ scenario, world: { environment } as World, kinds, seed: 1, clock });
-    await assert.rejects(clock.until(prepared), { exitCode: 2, message: /^probe p: every is 100ms, and 2\/s is less than a request in each/ });
+    await assert.rejects(clock.until(prepared), { exitCode: 2, message: /^probe p: every is 100ms, and 2\/s is less than one request per window/ });
   });
 
   /** On nine machines with etcd and a cluster of three nodes, where Deployment and Service web are. */
@@ -294,14 +294,14 @@ describe('a probe that cannot work as the drill has it', () => {
   };
 
   const misfits: [probe: Record<string, unknown>, mistyped: Record<string, unknown>, why: RegExp][] = [
-    [{ kind: 'pods-ready', select: { labels: { app: 'web' } } }, { select: { labels: { app: 'wbe' } } }, /matches no pod, and no workload that would make one/],
+    [{ kind: 'pods-ready', select: { labels: { app: 'web' } } }, { select: { labels: { app: 'wbe' } } }, /matches no pod, and no workload that would create one/],
     [{ kind: 'pods-gone', select: { namespace: 'shop' } }, { select: { namespace: 'shpo' } }, /there is no namespace shpo; there are kube-system, shop/],
     [{ kind: 'workload-available', select: { owner: 'deployment/web' } }, { select: { owner: 'deployment/wbe' } }, /matches no Deployment, StatefulSet or DaemonSet/],
-    [{ kind: 'endpoints', select: { names: ['web'] } }, { select: { names: ['wbe'] } }, /there is no EndpointSlice of wbe/],
+    [{ kind: 'endpoints', select: { names: ['web'] } }, { select: { names: ['wbe'] } }, /there is no EndpointSlice for wbe/],
     [{ kind: 'nodes-ready', select: { zone: 'eu-west-1a' } }, { select: { zone: 'eu-west-1z' } }, /matches no node/],
     [{ kind: 'kube-api' }, { namespace: 'shpo' }, /there is no namespace shpo/],
     [{ kind: 'instances-running', select: { role: 'etcd' } }, { select: { role: 'etdc' } }, /matches no running instance/],
-    [{ kind: 'asg-capacity', select: { names: ['peer-1'] } }, { select: { names: ['pere-1'] } }, /matches none of the Auto Scaling Groups there are: peer-1, peer-2/],
+    [{ kind: 'asg-capacity', select: { names: ['peer-1'] } }, { select: { names: ['pere-1'] } }, /matches none of the existing Auto Scaling Groups: peer-1, peer-2/],
     [{ kind: 'volumes-attached', select: { names: ['peer-1'] } }, { select: { names: ['pere-1'] } }, /matches no running instance with a data volume/],
     [{ kind: 'prometheus', query: 'up', is: '== 1' }, { query: 'up(' }, /parse error in up\(/],
   ];
@@ -325,7 +325,7 @@ describe('a probe that cannot work as the drill has it', () => {
     const nodes = ['a', 'b', 'c'].map((name) => ({ uid: name, name, zone: 'z', instanceId: undefined, labels: {} }));
     const outlook = { name: 'p', inventory: { kubernetes: { nodes } } } as unknown as ProbeOutlook;
     const spec = http.schema.parse({ url: 'http://payments/', via: 'node-local', rate: '20/s' }) as never;
-    assert.throws(() => http.suits!(spec, outlook), /for each of 3 nodes is less than a request in each; give every 150ms or more/);
+    assert.throws(() => http.suits!(spec, outlook), /for each of 3 nodes is less than one request per window; set every to 150ms or more/);
     assert.throws(() => http.suits!({ ...(spec as object), select: { names: ['d'] } } as never, outlook), /matches no node/);
   });
 });

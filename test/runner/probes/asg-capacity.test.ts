@@ -101,7 +101,7 @@ describe('asg-capacity', () => {
     const cause = 'At 2026-01-01T00:00:00Z a monitor alarm idle.low in state ALARM triggered policy shrink changing the desired capacity from 1 to 0.  At 2026-01-01T00:00:09Z an instance was taken out of service.';
     activities.push({ id: 'a', group: view.groups[0].name, status: 'Successful', description: '', cause, statusMessage: undefined, startedAtMs: 0, endedAtMs: 1 });
     await askOnce(probe, clock);
-    assert.deepEqual(context.notes, ['peer-1 wanted 1, and wants 0 since a monitor alarm idle.low in state ALARM triggered policy shrink has changed it: that counts from now on']);
+    assert.deepEqual(context.notes, ['the desired capacity of peer-1 went from 1 to 0 (cause: a monitor alarm idle.low in state ALARM triggered policy shrink); using the new value from now on']);
   });
 
   it('looks at the zone that is selected also where a group is in others as well', async () => {

@@ -138,7 +138,7 @@ for (const name of ['workload-available', 'pods-ready']) {
       for (const to of [2, 0]) {
         const { value, notes } = await scale(to, 'kube-controller-manager');
         assert.equal(value, 'good');
-        assert.deepEqual(notes, [`deployment/web wanted 3 pods, and wants ${to} since kube-controller-manager has scaled it: that counts from now on`]);
+        assert.deepEqual(notes, [`deployment/web was scaled from 3 to ${to} replicas by kube-controller-manager; using the new value from now on`]);
       }
     });
   });

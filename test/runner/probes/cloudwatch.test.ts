@@ -35,7 +35,7 @@ describe('probe cloudwatch', () => {
     for (const [now, value, why] of [
       [{ StateValue: 'ALARM', EvaluationState: 'PARTIAL_DATA' }, 'bad', 'is firing'],
       [{ StateValue: 'INSUFFICIENT_DATA' }, 'unknown', 'has no data'],
-      [{ StateValue: 'OK', EvaluationState: 'PARTIAL_DATA' }, 'unknown', 'is not evaluated in full (PARTIAL_DATA)'],
+      [{ StateValue: 'OK', EvaluationState: 'PARTIAL_DATA' }, 'unknown', 'is only partly evaluated (PARTIAL_DATA)'],
       [undefined, 'unknown', 'no longer exists'],
     ] as const) {
       alarms = now ? { errors: now } : {};
@@ -90,7 +90,7 @@ describe('probe cloudwatch', () => {
   it('is unknown where CloudWatch has only part of the data', async () => {
     const { ask } = await service.open({ metric, is: '< 1' });
     instead = [200, { MetricDataResults: [{ StatusCode: 'InternalError', Timestamps: [minuteMs / 1_000 - 180], Values: [0] }] }];
-    assert.deepEqual(await ask(), { value: 'unknown', why: "CloudWatch can't be asked: its answer is incomplete (InternalError)" });
+    assert.deepEqual(await ask(), { value: 'unknown', why: "CloudWatch can't be queried: its answer is incomplete (InternalError)" });
   });
 
   it('rejects what can never work before anything is broken', async () => {
@@ -98,7 +98,7 @@ describe('probe cloudwatch', () => {
     await rejects({ alarm: 'erors' }, /^probe mine: CloudWatch has no metric alarm or composite alarm named erors/);
     for (const spec of [{}, { metric }, { alarm: 'errors', is: '< 1' }, { alarm: 'errors', metric, is: '< 1' }]) await rejects(spec, /give either alarm, or metric and is/);
     alarms = { promql: { StateValue: 'OK' } };
-    await rejects({ alarm: 'promql' }, /give delay/);
+    await rejects({ alarm: 'promql' }, /set delay/);
     instead = [400, { __type: 'com.amazon.coral.service#AccessDeniedException', Message: 'no' }];
     await rejects({ metric, is: '< 1' }, /^probe mine: AWS GetMetricData is not allowed/);
     instead = [400, { __type: 'com.amazon.coral.validate#ValidationException', message: 'the Stat is invalid' }];

@@ -13,7 +13,7 @@ describe('probe consumer-lag', () => {
     const { streams } = await consumerLag.open(spec, { ...sampleContext(clock, {}), world });
     const ask = (): Promise<unknown> => Promise.all(streams.map((stream) => stream.ask(new AbortController().signal)));
     assert.deepEqual(streams.map(({ name, indirect }) => [name, indirect]), [['mine/ledger', true], ['mine/feed', true]]);
-    assert.deepEqual(await ask(), [{ value: 'bad', why: 'events wait to be processed', detail: { backlog: 101 } }, { value: 'good' }]);
+    assert.deepEqual(await ask(), [{ value: 'bad', why: 'events are waiting to be processed', detail: { backlog: 101 } }, { value: 'good' }]);
     backlogs['ledger'] = 100;
     assert.deepEqual(await ask(), [{ value: 'good', detail: { backlog: 100 } }, { value: 'good' }]);
   });

@@ -68,7 +68,7 @@ describe('probe datadog', () => {
     const { ask } = await service.open({ monitor: 1 });
     for (const [reply, why] of [[[503, ''], 'HTTP 503'], [[200, {}], "the answer is not Datadog's"], [[429, {}, { 'x-ratelimit-reset': '600' }], 'its rate limit is used up']] as const) {
       instead = reply;
-      assert.deepEqual(await ask(), { value: 'unknown', why: `Datadog can't be asked: ${why}` });
+      assert.deepEqual(await ask(), { value: 'unknown', why: `Datadog can't be queried: ${why}` });
     }
     instead = undefined;
     const asked = service.requests().length;
@@ -82,12 +82,12 @@ describe('probe datadog', () => {
     await rejects({ monitor: 7 }, /^probe mine: Datadog rejects monitor 7: Monitor not found$/);
     for (const spec of [{}, { query: 'q' }, { monitor: 1, ...query }]) await rejects(spec, /give either monitor, or query and is/);
     monitors[2] = { ...cpu, options: { scheduling_options: { custom_schedule: {} } } };
-    await rejects({ monitor: 2 }, /give delay/);
+    await rejects({ monitor: 2 }, /set delay/);
     instead = [200, { status: 'error', error: 'Error parsing query', series: [] }];
     await rejects(query, /Datadog rejects avg:shop.*: Error parsing query$/);
     instead = [403, { errors: ['Forbidden'] }];
     await rejects(query, /check datadog\.apiKey, that datadog\.appKey has the scope timeseries_query/);
     instead = [503, ''];
-    await rejects({ monitor: 1 }, /Datadog can't be asked: HTTP 503/, 4);
+    await rejects({ monitor: 1 }, /Datadog can't be queried: HTTP 503/, 4);
   });
 });

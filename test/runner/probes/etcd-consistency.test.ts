@@ -83,12 +83,12 @@ describe('etcd-consistency', () => {
       const context = sampleContext(clock, { fleet: etcd.fleet, folder });
       await assert.rejects(clock.until(etcdConsistency.open({ ...spec, ...change }, context)), (error) => error instanceof ExpectedError && pattern.test(error.message));
     });
-  refused('refuses to begin where nobody answers', /no member can be read: connection refused/, (etcd) => {
+  refused('refuses to begin where nobody answers', /could not read from any member: connection refused/, (etcd) => {
     for (const mood of etcd.moods) mood.answers = 'refused';
   });
   it('refuses a second history in one run', async () => {
     const { clock, context, probe } = await setUp();
-    await assert.rejects(clock.until(etcdConsistency.open(spec, context)), /give a drill one probe of kind etcd-consistency/);
+    await assert.rejects(clock.until(etcdConsistency.open(spec, context)), /a drill can only have one etcd-consistency probe/);
     await clock.until(probe.close());
   });
 });

@@ -22,10 +22,10 @@ describe('etcd-durability', () => {
     const { ask, fleet } = await setUp();
     for (let n = 0; n < 4; n += 1) await ask();
     fleet.stored.delete('drills/run-1/mine/00000003');
-    assert.equal((await ask()).why, 'entry 3 acknowledged and missing');
+    assert.equal((await ask()).why, 'entry 3 acknowledged but missing');
     fleet.stored.delete('drills/run-1/mine/00000004');
     const later = await ask();
-    assert.equal(later.why, 'entry 3 and later ones acknowledged and missing');
+    assert.equal(later.why, 'entry 3 and later ones acknowledged but missing');
     assert.deepEqual(later.detail, { missing: 2, entries: 6 });
   });
 

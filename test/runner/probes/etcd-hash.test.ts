@@ -26,13 +26,13 @@ describe('etcd-hash', () => {
     const { ask, fleet } = await setUp();
     fleet.all[2]!.hash = 'other';
     assert.equal((await ask()).value, 'bad');
-    assert.equal((await ask()).why, 'other data than most: peer-3');
+    assert.equal((await ask()).why, 'data differs from the majority: peer-3');
   });
 
   it('knows nothing while a member is missing', async () => {
     const { ask, fleet } = await setUp();
     fleet.all[0]!.mood = 'refused';
-    assert.deepEqual({ ...(await ask()), tookMs: 0 }, { value: 'unknown', why: "can't be told without peer-1", tookMs: 0 });
+    assert.deepEqual({ ...(await ask()), tookMs: 0 }, { value: 'unknown', why: "can't compare without peer-1", tookMs: 0 });
   });
 
   it('does not compare what was compacted differently', async () => {

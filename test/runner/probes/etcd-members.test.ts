@@ -70,14 +70,14 @@ describe('etcd-members', () => {
   it('is bad when the members follow different leaders', async () => {
     const { probe, clock, all } = await setUp();
     all[2]!.leader = '2';
-    assert.equal((await askOnce(probe, clock)).why, 'not all follow the same leader');
+    assert.equal((await askOnce(probe, clock)).why, 'members disagree about the leader');
   });
 
   it('does not take an empty member of another cluster for the one that was there', async () => {
     const { probe, clock, all, context } = await setUp();
     all[2]!.clusterId = 'another';
-    assert.equal((await askOnce(probe, clock)).why, 'down: peer-3 (another member answers in its place)');
-    assert.equal(context.milestones.at(-1)?.detail?.['why'], 'another member answers in its place');
+    assert.equal((await askOnce(probe, clock)).why, 'down: peer-3 (a different member answers at its endpoint)');
+    assert.equal(context.milestones.at(-1)?.detail?.['why'], 'a different member answers at its endpoint');
   });
 
   it('tells when a member went and came back, and dates silence back to when it was asked', async () => {

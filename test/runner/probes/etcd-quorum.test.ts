@@ -36,7 +36,7 @@ describe('etcd-quorum', () => {
     all[0]!.mood = 'silent';
     const answer = await askOnce(probe, clock);
     assert.equal(answer.value, 'bad');
-    assert.equal(answer.why, 'a majority answers, without a common leader');
+    assert.equal(answer.why, 'a majority answers, but has no common leader');
   });
 
   it('takes less time for a bad answer when members have been silent for long', async () => {

@@ -18,7 +18,7 @@ describe('etcd-reachable', () => {
     const ask = () => probe.streams[0]!.ask(new AbortController().signal);
     assert.equal((await ask()).value, 'good');
     closed.add('peer-2').add('peer-3');
-    assert.equal((await ask()).why, 'no new connection to peer-2, peer-3');
+    assert.equal((await ask()).why, 'cannot connect to peer-2, peer-3');
     const told = context.milestones.map(({ facet, subject, state, notYet, seen }) => [facet, subject, state, notYet !== null && notYet <= seen]);
     assert.deepEqual(told, [['door', 'peer-1', 'open', false], ['door', 'peer-2', 'open', false], ['door', 'peer-3', 'open', false], ['door', 'peer-2', 'closed', true], ['door', 'peer-3', 'closed', true]]);
   });

@@ -96,9 +96,9 @@ describe('probe events', () => {
   });
 
   for (const [changes, says] of [
-    [{ topic: 'payments' }, /probe mine would publish to payments, and environment sample lists drills\.\* in events\.topics; add it there/],
-    [{ rate: '101/s' }, /would publish 101\/s, and events\.maxRate of environment sample is 100\/s/],
-    [{ rate: '2/s' }, /every is 100ms, and 2\/s is less than an event in each; give every 500ms or more/],
+    [{ topic: 'payments' }, /probe mine would publish to payments, but environment sample lists drills\.\* in events\.topics; add it there/],
+    [{ rate: '101/s' }, /would publish 101\/s, but events.maxRate of environment sample is 100\/s/],
+    [{ rate: '2/s' }, /every is 100ms, and 2\/s is less than one event per window; set every to 500ms or more/],
   ] as const) {
     it(`refuses ${JSON.stringify(changes)} before anything is published`, async () => {
       await assert.rejects(run(() => ({}), { keys: 1, ...changes }), says);

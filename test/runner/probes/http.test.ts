@@ -47,17 +47,17 @@ describe('probe http', () => {
     await clock.advance(1_000);
     for (let n = 0; n < 3; n += 1) sender.send(() => {});
     assert.deepEqual(proxies(), ['10.0.1.2:4140', '10.0.1.1:4140']);
-    assert.deepEqual(context.notes, ['mine: node node-2 is gone, and requests go through the proxy of node-1 from now on']);
+    assert.deepEqual(context.notes, ['mine: node node-2 is gone; requests now go through the proxy on node-1']);
     await close();
   });
 
   for (const { spec, says } of [
     { spec: { via: 'node-local', select: { names: ['nobody'] } }, says: /matches no node/ },
-    { spec: { via: 'node-local', rate: '20/s' }, says: /every is 100ms, and .* for each of 3 nodes is less than a request in each; give every 150ms or more/ },
-    { spec: { rate: '2/s' }, says: /every is 100ms, and 2\/s is less than a request in each; give every 500ms or more/ },
+    { spec: { via: 'node-local', rate: '20/s' }, says: /every is 100ms, and 6\.67\/s for each of 3 nodes is less than one request per window; set every to 150ms or more/ },
+    { spec: { rate: '2/s' }, says: /every is 100ms, and 2\/s is less than one request per window; set every to 500ms or more/ },
     { spec: { url: 'https://payments/', via: 'node-local' }, says: /https cannot go through a forward proxy/ },
-    { spec: { via: 'node-local', proxy: '10.0.0.1:1' }, says: /leave proxy out/ },
-    { spec: { select: { names: ['node-1'] } }, says: /select means the nodes of via: node-local/ },
+    { spec: { via: 'node-local', proxy: '10.0.0.1:1' }, says: /remove proxy/ },
+    { spec: { select: { names: ['node-1'] } }, says: /select only chooses the nodes for via: node-local/ },
   ]) {
     it(`can't be opened with ${JSON.stringify(spec)}`, async () => {
       const { world } = senders();

@@ -7,7 +7,7 @@ describe('pods-gone', () => {
     const { ask, api, context, close, clock } = await openOnCluster(podsGone, { select: { namespace: 'shop' } });
     assert.equal((await ask()).value, 'good');
     context.hits.push(podTarget('web-2'));
-    assert.deepEqual(await ask(), { value: 'bad', why: 'still there: web-2', tookMs: 0 });
+    assert.deepEqual(await ask(), { value: 'bad', why: 'not gone yet: web-2', tookMs: 0 });
     api.remove('uid-web-2');
     await clock.advance(1);
     assert.equal((await ask()).value, 'good');
@@ -19,7 +19,7 @@ describe('pods-gone', () => {
     context.hits.push(podTarget('web-1', { survives: true }));
     assert.equal((await ask()).value, 'good');
     context.hits.push(podTarget('worker', { kind: 'instance', id: 'i-3' }));
-    assert.equal((await ask()).why, 'still there: web-3');
+    assert.equal((await ask()).why, 'not gone yet: web-3');
     await close();
   });
 });

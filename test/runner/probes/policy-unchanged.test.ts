@@ -90,7 +90,7 @@ describe('policy-unchanged', () => {
 
   const accessDrifts: Record<string, [(allowed: ReturnType<typeof access>) => void, string]> = {
     'a statement of a policy of the role': [({ role }) => Object.assign(role.inline, { read: { Statement: [{ Effect: 'Allow', Action: 's3:*', Resource: '*' }] } }), 'policy read of role vault, Statement[0].Action: s3:*, was s3:GetObject'],
-    'a policy that the role did not have': [({ role }) => Object.assign(role.inline, { all: {} }), 'policy all of role vault was not there'],
+    'a policy that the role did not have': [({ role }) => Object.assign(role.inline, { all: {} }), 'policy all of role vault is new'],
     'another version of an attached policy': [({ role }) => Object.assign(role.attached, { 'arn:aws:iam::1:policy/logs': 'v4' }), 'role vault, attached arn:aws:iam::1:policy/logs: v4, was v3'],
     'who may take on the role': [({ role }) => Object.assign(role, { trust: { Statement: [{ Effect: 'Allow', Action: 'sts:*', Resource: '*' }] } }), 'trust policy of role vault, Statement[0].Action: sts:*, was sts:AssumeRole'],
     'the policy of a bucket that is gone': [({ buckets }) => Object.assign(buckets['backups']!, { policy: undefined }), 'policy of bucket backups is gone'],
@@ -129,7 +129,7 @@ describe('policy-unchanged', () => {
   it('takes what an experiment of AWS FIS does to a network for its own only while a command of the drill may have started it', async () => {
     const { now, ask, commands, clock } = await setUp();
     now.acls.push({ ...now.acls[0]!, id: 'acl-fis', tags: { managedByFIS: 'true' }, associations: [now.acls[0]!.associations.pop()!] });
-    assert.equal((await ask()).why, 'network ACL of subnet-b: acl-fis of an experiment of AWS FIS, was acl-1');
+    assert.equal((await ask()).why, 'network ACL of subnet-b: acl-fis from an AWS FIS experiment, was acl-1');
     commands.push({ fromMs: 0, toMs: clock.now() });
     assert.equal((await ask()).value, 'good');
     await clock.advance(61_000);

@@ -86,7 +86,7 @@ describe('separated', () => {
   it('knows nothing of a pod without a shell, and asks another one there next time', async () => {
     const { ask, asked, silent } = await setUp({ select: { namespace: 'shop' } });
     silent.add('web-a1');
-    assert.deepEqual((await ask()).why, "web-a1 can't be asked: its image has no shell");
+    assert.deepEqual((await ask()).why, "web-a1 can't be checked: its image has no shell");
     assert.equal((await ask()).value, 'good');
     assert.deepEqual(asked, ['web-b1', 'web-a2', 'web-b1']);
   });
@@ -132,7 +132,7 @@ describe('separated', () => {
     silent.add('i-5');
     const { value, why } = await ask();
     assert.equal(value, 'unknown');
-    assert.match(why!, /^peer-5 \(10\.200\.1\.15\) can't be asked: peer-5\..* can't be reached$/);
+    assert.match(why!, /^peer-5 \(10\.200\.1\.15\) can't be checked: peer-5\..* can't be reached$/);
     assert.equal((await ask()).value, 'good');
     assert.deepEqual(asked.slice(3), ['i-2', 'i-6', 'i-8']);
   });
@@ -143,13 +143,13 @@ describe('separated', () => {
     assert.equal((await ask()).value, 'good');
     assert.deepEqual(asked, ['i-2', 'i-3', 'i-6', 'i-8', 'i-9']);
     await clock.advance(20_000);
-    assert.deepEqual((await ask()).why, 'AWS does not tell which machines are there');
+    assert.deepEqual((await ask()).why, 'the list of machines from AWS is out of date');
   });
 
   it('refuses a wall with nobody on one of its sides, and what would be a scan', async () => {
     await assert.rejects(setUp({ to: undefined }), /say what must be out of reach/);
     await assert.rejects(setUp({ to: { role: 'nosuch' } }), /matches nothing/);
-    await assert.rejects(setUp({ select: { role: 'vault' } }), /nothing from which connections could be tried/);
-    await assert.rejects(setUp({ ports: Array.from({ length: 60 }, (_, index) => index + 1) }), /360 connections .* 256 are the most/);
+    await assert.rejects(setUp({ select: { role: 'vault' } }), /nothing to connect from/);
+    await assert.rejects(setUp({ ports: Array.from({ length: 60 }, (_, index) => index + 1) }), /360 connections .* the maximum is 256/);
   });
 });

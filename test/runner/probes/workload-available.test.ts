@@ -9,9 +9,9 @@ describe('workload-available', () => {
     const { ask, api, close, clock } = await openOnCluster(workloadAvailable, { select: web });
     assert.equal((await ask()).value, 'good');
     const steps: [object, string | undefined][] = [
-      [{ generation: 2, observed: 1 }, 'deployment/web: its controller has not seen its newest version'],
+      [{ generation: 2, observed: 1 }, 'deployment/web: its controller has not processed the latest change'],
       [{ updated: 1 }, 'deployment/web: 1 of 3 up to date'],
-      [{ all: 4 }, 'deployment/web: 1 of an older version'],
+      [{ all: 4 }, 'deployment/web: 1 still on an older version'],
       [{ ready: 2 }, 'deployment/web: 2 of 3 ready'],
       [{ available: 1 }, 'deployment/web: 1 of 3 available'],
       [{}, undefined],

@@ -185,7 +185,7 @@ describe('a sweep', () => {
     const { undone, forHuman } = await swept();
     assert.deepEqual(undone, []);
     assert.match(forHuman[0]!.what, /fault f-zone-partition/);
-    assert.match(lines.join(), /false the network ACL acl-main that subnet subnet-b had is gone.*by hand: aws ec2 replace-network-acl-association/);
+    assert.match(lines.join(), /false the original network ACL acl-main of subnet subnet-b is gone.*by hand: aws ec2 replace-network-acl-association/);
   });
 
   it('says when it was put back and still carries the ownership tags', async () => {

@@ -53,12 +53,12 @@ describe('a connection that a node makes for a pod', () => {
     await once(server, 'close');
     assert.deepEqual(await run({}, { host: '127.0.0.1', port }), { code: 1, output: 'begun' });
     pod!.kill('SIGKILL');
-    assert.deepEqual(await run({}), { code: 1, output: 'no process of the pod is there' });
+    assert.deepEqual(await run({}), { code: 1, output: 'the pod has no processes' });
   });
 
   for (const host of ['127.0.0.1 LD_PRELOAD=/evil.so', '$(touch evil)', "'; touch evil; '", '-x', '127.0.0.1/1; touch evil']) {
     it(`takes nothing from the pod that is not an address: ${host}`, async () => {
-      assert.deepEqual(await run({ KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: String(port) }), { code: 1, output: 'no process of the pod is there' });
+      assert.deepEqual(await run({ KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: String(port) }), { code: 1, output: 'the pod has no processes' });
       assert.equal(existsSync(join(folder, 'evil')), false);
     });
   }

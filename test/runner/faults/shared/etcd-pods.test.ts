@@ -23,7 +23,7 @@ describe('etcd-member-kill, of members that run as pods', () => {
     for (let n = 1; n <= 9; n += 1) etcdPod(aws, n);
     const { targets, says, objections } = await plan(aws, { leader: true });
     assert.deepEqual(targets.map(({ kind, name, etcdMember, zone }) => [kind, name, etcdMember, zone]), [['pod', 'etcd-1', '111', 'eu-west-1a']]);
-    assert.match(says, /^delete etcd-1 in shop with a grace of 0 s .*statefulset\/etcd makes a new one/);
+    assert.match(says, /^delete etcd-1 in shop with a grace period of 0 s .*statefulset\/etcd creates a new one/);
     assert.deepEqual(objections, []);
   });
 
@@ -78,7 +78,7 @@ describe('etcd-member-kill, of members that run as pods', () => {
     const aws = new FakeAws();
     etcdPod(aws, 1, { metadata: { annotations: { 'kubernetes.io/config.mirror': 'x' } }, spec: { hostNetwork: true } });
     delete aws.kubernetes.get('nodes', 'node-1').spec.providerID;
-    assert.match((await plan(aws, { leader: true })).objections[0]!, /etcd-1 is a static pod, and the machine of its node node-1 is not among/);
+    assert.match((await plan(aws, { leader: true })).objections[0]!, /etcd-1 is a static pod, and EC2 does not list the machine of its node node-1 as running/);
   });
 
   it('asks Kubernetes for nothing where every member has a machine', async () => {

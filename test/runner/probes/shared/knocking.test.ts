@@ -69,7 +69,7 @@ describe('the script that tries connections', () => {
     const folder = await folderWith([]);
     folders.push(folder);
     const { stdout } = await run('/bin/sh', ['-c', knockingScript(ends)], { env: { PATH: folder } });
-    assert.match(knockedIn(stdout, ends).doubt!, /whether vault can be reached on port \d+ is not known: no bash, nc or curl is there/);
+    assert.match(knockedIn(stdout, ends).doubt!, /could not check whether vault is reachable on port \d+: bash, nc and curl are all missing/);
     assert.match(knockedIn('0 shut', ends).doubt!, /it was not tried/);
   });
 });
