@@ -18,7 +18,7 @@ export default defineFault({
   permissions: { ...termination.permissions, rbac: [...nodeInventoryRules, ...podKilling.permissions.rbac], either: true },
 
   async plan(spec, { inventory, rng, world }) {
-    if (!inventory.etcd) throw new ExpectedError(`fault ${spec.id}: the environment file has no etcd section, so there is no member to kill`);
+    if (!inventory.etcd) throw new ExpectedError(`fault ${spec.id}: the environment file names no etcd, so there is no member to kill`);
     const select = spec.select ?? {};
     const inPods = await matchPodMembers(inventory, select, world);
     const hosts = [
