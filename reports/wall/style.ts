@@ -37,6 +37,7 @@ body { max-width: none; padding: 16px 24px 32px; }
 .badge.open { border: 2px solid var(--off-deep); }
 .standing .measured { color: var(--faint); font-size: 0.82em; }
 .lanes { font-size: 16px; } .lane-name small { font-size: 14px; } .lane text { font-size: 14px; }
+.compact .lane-name small { font-size: 12px; }
 .stop { margin-top: 20px; display: flex; flex-wrap: wrap; gap: 10px 14px; align-items: center; }
 .stop label { color: var(--faint); }
 .stop input { font: inherit; padding: 8px 12px; border: 2px solid var(--off-deep); border-radius: 8px; background: var(--card); color: var(--ink); width: 22em; max-width: 100%; }
