@@ -7,7 +7,7 @@ import { version } from '../version.js';
 import type { Part } from './part.ts';
 
 /** Advice that only makes sense once an environment file exists. */
-const aboutTheFile = /(; )?(check|set|give) [\w.]+( (and|or) [\w.]+)* in the environment file(, or | one that has it)?/;
+const aboutTheFile = /(; )?(check|set|give) [\w.]+( (and|or) [\w.]+)* in the environment file(, or )?/;
 
 /**
  * Looks at a part of a platform, before there is a file that names it.

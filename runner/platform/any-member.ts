@@ -5,8 +5,7 @@ import type { EtcdFleet, EtcdMemberClient } from './clients/etcd.ts';
 type Ask<T> = (member: EtcdMemberClient) => Promise<T>;
 
 /**
- * Asks all members at once, and takes the first answer: nobody waits for those that are down. For what does no harm when it is done
- * several times.
+ * Asks all members at once and takes the first answer, so that members that are down cause no delay. Only for idempotent requests.
  *
  * @throws Error with the reasons, when none answers
  */
@@ -20,7 +19,7 @@ export async function anyMember<T>({ members }: Pick<EtcdFleet, 'members'>, ask:
 }
 
 /**
- * Asks one member, and the next only where nothing was sent: for what must not arrive a second time, when it was undone already.
+ * Asks one member, and tries the next only if nothing was sent: for requests that must not arrive again after they were undone.
  *
  * @throws EtcdFailure
  */

@@ -1,13 +1,13 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 
-/** What a call is made for. */
+/** The purpose of a call. */
 export interface Act {
   /** The fault's id in the drill. */
   readonly fault: string;
   readonly during: 'plan' | 'inject' | 'undo';
 }
 
-/** One call on an API that changes something, as its service's audit log knows it. Each attempt is a call of its own. */
+/** One mutating API call, as the service's audit log records it. Each attempt counts as a separate call. */
 export interface Change {
   readonly service: ChangedService;
   /** As the API names it: `TerminateInstances`; for Kubernetes the verb and the resource, `create pods/eviction`. */
@@ -15,8 +15,8 @@ export interface Change {
   /** What was named in the call: ids, or `namespace/name`. */
   readonly target: string;
   /**
-   * What the service calls it: CloudTrail's `requestID`, Kubernetes' `auditID`. Null when AWS gave no answer; Kubernetes
-   * takes the id that we give to a call, so that one is known even then.
+   * The service's id for it: CloudTrail's `requestID`, Kubernetes' `auditID`. Null if AWS didn't respond; Kubernetes accepts the id that we send, so
+   * that one is always known.
    */
   readonly requestId: string | null;
   /** `done`, or why not: the service's code, or that there was no answer. */
@@ -24,32 +24,32 @@ export interface Change {
   /** When it was sent, and when its outcome was known; {@link Clock.now}. */
   readonly sentMs: number;
   readonly endedMs: number;
-  /** Left out for what no fault does: a probe that sets itself up, say. */
+  /** Omitted for calls that no fault makes, such as a probe setting itself up. */
   readonly act?: Act | undefined;
 }
 
 export type ChangedService = 'ec2' | 'autoscaling' | 'elasticloadbalancing' | 'iam' | 'sts' | 'cloudtrail' | 'monitoring' | 'ssm' | 'fis' | 's3' | 'wafv2' | 'arc-zonal-shift' | 'kubernetes';
 
-/** The outcome of a call that the service did as it was told. */
+/** The outcome of a call that succeeded. */
 export const done = 'done';
 
-// Calls reach the wire through SDKs that know nothing of faults, and one that was given up on may come back during the next.
+// Calls go through SDKs that know nothing about faults, and an abandoned call may return during the next fault.
 const acts = new AsyncLocalStorage<Act>();
 
-/** Does the work so that every call in it, however deep, is known to be made for this. */
+/** Runs `work` so that every call inside it, however deep, is attributed to this act. */
 export function actFor<T>(act: Act, work: () => Promise<T>): Promise<T> {
   return acts.run(act, work);
 }
 
-/** What the calls made here are made for. */
+/** The act that calls made here are attributed to. */
 export function presentAct(): Act | undefined {
   return acts.getStore();
 }
 
-/** Passes each change on, in order; those made before somebody listens are kept. */
+/** Passes each change on, in order; changes made before there is a listener are buffered. */
 export interface ChangeFeed {
   tell(change: Change): void;
-  /** Replaces the listener before. */
+  /** Replaces the previous listener. */
   listen(listener: (change: Change) => void): void;
 }
 

@@ -7,15 +7,15 @@ import { discoverEtcd } from './etcd-discovery.ts';
 import type { World } from './world.ts';
 
 /**
- * Looks at the whole platform, by its APIs. etcd members that don't answer are in it, with the reason.
+ * Reads the whole platform through its APIs. etcd members that don't answer are included, with the reason.
  *
- * @param needs what is looked at only when somebody needs it
- * @param signal aborts the look
- * @throws ExpectedError when an API can't be asked, or no etcd member tells the member list
+ * @param needs the parts that are only read on demand
+ * @param signal aborts the discovery
+ * @throws ExpectedError if an API can't be reached, or no etcd member returns the member list
  */
 export async function takeInventory(world: World, needs: Needs, signal?: AbortSignal): Promise<Inventory> {
   const { aws, etcd: asksEtcd, kubernetes } = world.environment;
-  // Loading a library takes up to seconds in which no answer is read: all are loaded before anything is asked.
+  // Loading a library can take seconds, during which no response is read, so all are loaded before the first request.
   await Promise.all([
     ...(aws ? [world.ec2(), world.autoScaling()] : []),
     ...(asksEtcd ? [world.etcd()] : []),
@@ -42,7 +42,7 @@ export async function reachedMachines(world: World): Promise<Instance[]> {
   const { environment } = world;
   const instances = environment.aws ? withRoles(await (await world.ec2()).instances(), [], world).instances : [];
   const hasRoles = Object.keys(environment.roles).length > 0;
-  // Systems Manager lets us run commands on those alone that have opted in.
+  // Systems Manager only lets us run commands on those that have opted in.
   const wanted = (environment.reach?.ssm && environment.optIn?.tags) ?? {};
   const meant = instances.filter(({ state, roles, tags }) => state === 'running' && (!hasRoles || roles.length > 0) && matchesPatterns(tags, wanted));
   return reachedAmong([...meant, ...listedMachines(environment)], world);
@@ -54,8 +54,8 @@ export function allMachines({ environment }: Pick<World, 'environment'>, instanc
 }
 
 /**
- * Those on which commands can be run. Pods lead to the nodes of the cluster, and to no other machine. Where nothing else tells of a node,
- * its labels are its tags.
+ * The machines on which commands can be run. Pods reach the cluster's nodes and nothing else. A node that no other source knows gets its labels as
+ * tags.
  */
 export async function reachedAmong(machines: readonly Instance[], world: World, known?: readonly Node[]): Promise<Instance[]> {
   const { reach, roles } = world.environment;
@@ -66,14 +66,14 @@ export async function reachedAmong(machines: readonly Instance[], world: World, 
     { id: name, name, address, zone, tags: labels, roles: rolesOf(labels, roles), state: ready ? 'running' : 'not ready', group: undefined, volumes: [] });
 }
 
-/** What the environment file says of machines that no API tells of. */
+/** The machines that only the environment file lists. */
 export function listedMachines({ machines = [], roles }: World['environment']): Instance[] {
   return machines.map(({ name, address, zone, roles: own, tags }) => ({
     id: name, name, address, zone, tags, roles: [...new Set([...own, ...rolesOf(tags, roles)])], state: 'running', group: undefined, volumes: [],
   }));
 }
 
-/** What has to be looked at besides AWS and etcd, which always are where the environment names them. */
+/** What to read besides AWS and etcd, which are always read if the environment names them. */
 export interface Needs {
   readonly kubernetes: boolean;
   /**

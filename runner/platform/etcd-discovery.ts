@@ -11,23 +11,23 @@ const dialTimeoutMs = 3000;
 const memberTimeoutMs = 3000;
 /** Only members that have just answered are asked for the list, so this is for busy machines. */
 const listTimeoutMs = 8000;
-/** Members that are silent for this long already are not waited for: the guard looks again between two injections. */
+/** Members that have already been silent this long aren't waited for: the guard runs again between injections. */
 const silenceMs = 800;
 /** etcd's own words, and gRPC's for the same. */
 const noCredentials = /authentication failed|authentication is not enabled|permission denied|user name is empty|PERMISSION_DENIED|UNAUTHENTICATED/;
 
-/** What an endpoint said: its status, or why there is none that counts. */
+/** An endpoint's status, or why there is no valid one. */
 export interface Asked {
   readonly client: EtcdMemberClient;
   readonly status: EtcdSelf | undefined;
   readonly silence: string | undefined;
-  /** Whoever answers there is no member of the cluster. */
+  /** Whatever answers there isn't a member of the cluster. */
   readonly isStranger?: true;
 }
 
-/** The cluster that is meant, as all of its members that answer tell it together. */
+/** The intended cluster, as reported by all of its members that answer. */
 export interface Membership {
-  /** Hexadecimal; empty where no member tells. */
+  /** Hexadecimal; empty if no member reports it. */
   readonly clusterId: string;
   readonly listed: readonly EtcdListed[];
   /** All endpoints, in the order of the environment file. */
@@ -42,10 +42,10 @@ export async function discoverEtcd(world: World): Promise<EtcdState> {
 }
 
 /**
- * Asks every endpoint for its status, and those that answer for the member list. Whoever answers first decides nothing: a member that has
- * lost its data may have come back as a cluster of its own.
+ * Asks every endpoint for its status, and those that answer for the member list. The first answer doesn't decide: a member that lost its data may
+ * have come back as a separate cluster.
  *
- * @throws ExpectedError when no member tells the list, or the endpoints are those of other clusters
+ * @throws ExpectedError if no member returns the list, or the endpoints belong to other clusters
  */
 export async function askMembership(world: Pick<World, 'etcd' | 'environment'>): Promise<Membership> {
   const fleet = await world.etcd();
@@ -69,9 +69,9 @@ function askedOf(client: EtcdMemberClient, answer: EtcdSelf | EtcdFailure): Aske
 }
 
 /**
- * Where the environment names no cluster yet, the one that most endpoints answer for is meant; the others are strangers to it.
+ * If the environment names no cluster yet, picks the one that most endpoints belong to; the others are strangers.
  *
- * @throws ExpectedError when as many answer for another
+ * @throws ExpectedError on a tie
  */
 export function ofOneCluster(asked: readonly Asked[]): readonly Asked[] {
   const clusters = [...Map.groupBy(asked.filter(({ status }) => status !== undefined), ({ status }) => status!.clusterId)].sort(([, a], [, b]) => b.length - a.length);
@@ -79,7 +79,7 @@ export function ofOneCluster(asked: readonly Asked[]): readonly Asked[] {
   if (!first || !second) return asked;
   if (first[1].length === second[1].length) {
     const whose = clusters.map(([id, members]) => `${members.map(({ client }) => addressOf(client)).join(', ')} of etcd cluster ${id}`);
-    throw new ExpectedError(`the endpoints are of different clusters: ${whose.join('; ')}; name those of one`);
+    throw new ExpectedError(`the endpoints belong to different clusters: ${whose.join('; ')}; list the endpoints of just one`);
   }
   return asked.map((one) => (one.status === undefined || one.status.clusterId === first[0] ? one : { client: one.client, status: undefined, silence: otherCluster(one.status.clusterId).message, isStranger: true }));
 }
@@ -89,35 +89,35 @@ interface Told {
   readonly listed: readonly EtcdListed[];
 }
 
-/** The list that most members tell; of two that as many tell the longer one: who stands alone knows only itself. */
+/** The list that most members report; on a tie the longer one, since an isolated member knows only itself. */
 export function mostTold(lists: readonly Told[]): readonly EtcdListed[] {
   const same = Map.groupBy(lists, ({ listed }) => listed.map(({ id }) => id).sort().join(' '));
   const [first] = [...same.values()].sort((a, b) => b.length - a.length || b[0]!.listed.length - a[0]!.listed.length);
   return first?.[0]?.listed ?? [];
 }
 
-/** Members change one by one, so a list that is only old still has most of them. One that was forced into a new cluster keeps the old id. */
+/** Members change one at a time, so a list that is merely stale still has most of them. A member forced into a new cluster keeps the old id. */
 function standsApart(own: readonly EtcdListed[], listed: readonly EtcdListed[]): boolean {
   const ids = new Set(own.map(({ id }) => id));
   return listed.filter(({ id }) => ids.has(id)).length <= listed.length / 2;
 }
 
-/** Newer versions give their state to nobody else. The user has to fix that: it isn't tried again. */
+/** Newer versions only give their status to root. The user has to fix that, so it isn't retried. */
 function refuseWithoutRoot(asked: readonly Asked[]): void {
   const denied = asked.find(({ silence }) => silence !== undefined && /permission denied/.test(silence));
   if (!denied) return;
-  throw new ExpectedError(`etcd at ${addressOf(denied.client)} tells its state (Status) only to users with the role root (${denied.silence}): give etcd.username in the environment file one that has it`);
+  throw new ExpectedError(`etcd at ${addressOf(denied.client)} gives its status only to users with the root role (${denied.silence}); check etcd.username in the environment file`);
 }
 
 async function askForLists(asked: readonly Asked[], timeoutMs: number): Promise<Told[]> {
   const answers = await Promise.allSettled(asked.map(async ({ client }) => ({ client, listed: await client.members(timeoutMs) })));
   const lists = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
-  // One that is only starting may tell an empty one.
+  // A member that is still starting may return an empty list.
   const filled = lists.filter(({ listed }) => listed.length > 0);
   if (lists.length > 0) return filled.length > 0 ? filled : lists;
   const reasons = [...new Set(answers.flatMap((answer) => (answer.status === 'rejected' ? [messageOf(answer.reason)] : [])))];
   const hosts = asked.map(({ client }) => addressOf(client)).join(', ');
-  // The user has to fix that: it isn't tried again.
+  // The user has to fix that, so it isn't retried.
   if (reasons.every((reason) => noCredentials.test(reason))) {
     throw new ExpectedError(`etcd refuses our credentials at ${hosts} (${reasons.join('; ')}); check etcd.username and etcd.password in the environment file`);
   }
@@ -125,7 +125,7 @@ async function askForLists(asked: readonly Asked[], timeoutMs: number): Promise<
 }
 
 function describe(member: EtcdListed, asked: readonly Asked[]): EtcdMember {
-  // Its own word comes first: members may all give the same address to clients.
+  // Prefer the id that the member itself reports: members may all advertise the same client address.
   const own = asked.find(({ status }) => status?.memberId === member.id) ?? asked.find(({ client, status }) => !status && isEndpointOf(member, client));
   return {
     ...member,
@@ -136,7 +136,7 @@ function describe(member: EtcdListed, asked: readonly Asked[]): EtcdMember {
   };
 }
 
-/** A stranger is named by where it answers. */
+/** A stranger is identified by its address. */
 function whyOf({ client, silence, isStranger }: Asked): string | undefined {
   return isStranger ? `${addressOf(client)} ${silence}` : silence;
 }

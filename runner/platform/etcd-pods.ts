@@ -1,7 +1,7 @@
 import { shortName, type Cluster, type EtcdMember, type Instance, type Inventory, type Pod } from '../core/index.ts';
 import { hostsOf, isAmong } from './clients/etcd-address.ts';
 
-/** A member of etcd that no machine was found for by its name or address, and what it runs in. */
+/** An etcd member that matched no machine by name or address, and the pod it runs in. */
 export interface PodMember {
   readonly member: EtcdMember;
   readonly pod: Pod;
@@ -17,7 +17,7 @@ export function membersByPod(inventory: Inventory): ReadonlyMap<string, string> 
   return new Map(etcd.members.flatMap((member) => inPod(member, kubernetes, inventory).map(({ pod }) => [pod.uid, member.id] as const)));
 }
 
-/** By the pod's address, or its name as the first label of the host's. */
+/** Matches by the pod's address, or by its name as the first label of the host name. */
 export function inPod(member: EtcdMember, { pods, nodes }: Cluster, { instances }: Inventory): PodMember[] {
   const hosts = hostsOf(member);
   // A mirror pod that is being deleted says nothing about its static pod, which runs on.

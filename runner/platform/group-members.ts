@@ -1,9 +1,9 @@
 import type { Group, GroupMember, Inventory } from '../core/index.ts';
 
 /**
- * The members of a group that are really there. What the group says is not enough: for a while it counts the dead.
+ * The members of a group that really exist. The group's own list isn't enough: it includes dead instances for a while.
  *
- * @param gone the ids of instances that are known to go, or to be gone
+ * @param gone the ids of instances that are known to be going, or gone
  */
 export function membersThere({ members }: Pick<Group, 'members'>, { instances }: Pick<Inventory, 'instances'>, gone: ReadonlySet<string> = new Set()): GroupMember[] {
   const running = new Set(instances.flatMap(({ id, state }) => (state === 'running' ? [id] : [])));

@@ -3,10 +3,10 @@ import type { Environment } from '../environment/index.ts';
 import { isCluster } from './clients/etcd-data.ts';
 import type { World } from './world.ts';
 
-/** Whose platform this is, as its APIs tell. Undefined: not asked for by the environment file. */
+/** The platform's identity, according to its APIs. Undefined: the environment file doesn't call for it. */
 export interface Identity {
   readonly accountId: string | undefined;
-  /** Where EC2 and Auto Scaling say that they are: one region, or they are not the same platform's. */
+  /** The regions that EC2 and Auto Scaling report: more than one means they aren't the same platform. */
   readonly regions?: readonly string[] | undefined;
   /** The accounts that the Auto Scaling Groups belong to. */
   readonly groupAccounts?: readonly string[] | undefined;
@@ -18,8 +18,8 @@ export interface Identity {
 export type AwsIdentity = Pick<Identity, 'accountId' | 'regions' | 'groupAccounts'>;
 
 /**
- * Asks AWS whose credentials these are, and where it is that answers: an endpoint of one's own, in the environment file or
- * in the SDK's settings, may lead to another region than the one that is named.
+ * Asks AWS whose credentials these are, and which region is answering: a custom endpoint, in the environment file or the SDK's settings, may lead to
+ * a different region than the one named.
  */
 export async function askAws(world: World, signal?: AbortSignal): Promise<AwsIdentity> {
   const [sts, ec2] = await Promise.all([world.sts(), world.ec2()]);
@@ -27,7 +27,7 @@ export async function askAws(world: World, signal?: AbortSignal): Promise<AwsIde
   return { accountId, regions, groupAccounts: [] };
 }
 
-/** With what the groups' own names tell: Auto Scaling may be reached by another endpoint than EC2. */
+/** Adds what the groups' ARNs say: Auto Scaling may use a different endpoint than EC2. */
 export function withGroups({ accountId, regions = [] }: AwsIdentity, { groups }: Pick<Inventory, 'groups'>): AwsIdentity {
   // arn:aws:autoscaling:<region>:<account>:…
   const arns = groups.flatMap(({ arn }) => (arn === undefined ? [] : [arn.split(':')]));
@@ -70,7 +70,7 @@ export function kubernetesRefusals({ kubernetes }: Environment, { clusterUid }: 
   return [`context ${kubernetes?.context} leads to Kubernetes cluster ${shown(clusterUid ?? '')}, the environment file names ${named}; check kubernetes.kubeconfig and kubernetes.context`];
 }
 
-/** Why this is another platform than the environment file names. An etcd none of whose members answers is nobody's, and not healthy. */
+/** Why this isn't the platform that the environment file names. An etcd with no answering member has no identity, and just counts as unhealthy. */
 export function otherPlatform(environment: Environment, identity: Identity): string[] {
   return [...awsRefusals(environment, identity), ...(identity.etcdClusterId ? etcdRefusals(environment, identity) : []), ...kubernetesRefusals(environment, identity)];
 }

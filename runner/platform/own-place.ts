@@ -1,4 +1,4 @@
-/** Where the harness itself stands, when it is a pod: what it is told by the downward API. Undefined: not told. */
+/** Where the harness itself runs, if it is a pod, according to the downward API. Undefined: not provided. */
 export interface OwnPlace {
   readonly pod?: string | undefined;
   readonly namespace?: string | undefined;

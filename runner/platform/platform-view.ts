@@ -9,19 +9,19 @@ export interface PlatformView {
   readonly seenMs: number;
 }
 
-/** The one poller of the platform's APIs: probes share what it sees, so that the APIs are not asked for each of them. */
+/** The single poller of the platform's APIs: probes share its results, so that the APIs aren't queried for each of them. */
 export interface PlatformWatch {
   /** The newest view; undefined before the first. */
   latest(): PlatformView | undefined;
   /**
-   * A view that is asked for after this call, so that it shows what is true from now on.
+   * A view requested after this call, so that it is no older than now.
    *
    * @throws what the API's client threw; the signal's reason
    */
   next(signal: AbortSignal): Promise<PlatformView>;
   /** The volumes likewise. */
   nextVolumes(signal: AbortSignal): Promise<readonly Volume[]>;
-  /** What Auto Scaling has told of its latest activities; they come some seconds late. */
+  /** The latest activities that Auto Scaling has reported; they arrive a few seconds late. */
   activities(): readonly Activity[];
   close(): Promise<void>;
 }

@@ -4,9 +4,9 @@ import { isLoopback } from './clients/loopback.ts';
 import type { Variables } from './clients/proxy.ts';
 import type { World } from './world.ts';
 
-/** A connection of which nobody checks whom it reaches. */
+/** A connection whose peer is not verified. */
 export interface UnverifiedLink {
-  /** What says so, as a sentence without its end: `aws.endpoint is http://aws.example.com`. */
+  /** The cause, as a sentence without a full stop: `aws.endpoint is http://aws.example.com`. */
   readonly says: string;
   readonly fix: string;
 }
@@ -18,8 +18,8 @@ interface Address {
 }
 
 /**
- * The connections of an environment on which TLS is left out or not verified. Requests that probes and loads send are none of
- * them: they ask a service as its users do. Dials nothing.
+ * An environment's connections without TLS, or with unverified TLS. Requests from probes and loads don't count: they call a service the way its users
+ * do. Dials nothing.
  *
  * @param variables those of this process
  * @throws ExpectedError when the kubeconfig can't be read
@@ -33,14 +33,14 @@ export async function unverifiedLinks(world: Pick<World, 'environment' | 'kubern
   const kubernetes = environment.kubernetes ? (await world.kubernetes()).connection.unverified : undefined;
   return [
     ...(variables['NODE_TLS_REJECT_UNAUTHORIZED'] === '0'
-      ? [{ says: 'the variable NODE_TLS_REJECT_UNAUTHORIZED is 0, by which no certificate is verified', fix: 'unset it, and name your own authorities in NODE_EXTRA_CA_CERTS' }]
+      ? [{ says: 'the variable NODE_TLS_REJECT_UNAUTHORIZED is 0, so no certificate is verified', fix: 'unset it, and put your own CAs in NODE_EXTRA_CA_CERTS' }]
       : []),
     ...(kubernetes === undefined ? [] : [{ says: `the kubeconfig of context ${environment.kubernetes!.context} ${kubernetes}`, fix: 'give an https address and its certificate-authority there' }]),
     ...plain([...named, ...ofAws, ...telemetryAddresses(environment, variables)]),
   ];
 }
 
-/** Several of one key, such as the members of etcd, are one. */
+/** Several addresses under one key, such as etcd's members, are reported once. */
 function plain(addresses: readonly Address[]): UnverifiedLink[] {
   const open = Map.groupBy(addresses.filter(({ text }) => isPlain(text)), ({ by }) => by);
   return [...open].map(([by, [first, ...more]]) => ({
@@ -54,7 +54,7 @@ function isPlain(text: string): boolean {
   return url?.protocol === 'http:' && !isLoopback(url);
 }
 
-/** Where runs are sent when the environment file doesn't say it. */
+/** Where runs are sent when the environment file doesn't say. */
 function telemetryAddresses({ opentelemetry }: Environment, variables: Variables): Address[] {
   if (opentelemetry || variables['OTEL_SDK_DISABLED'] === 'true') return [];
   const found = ['TRACES_', 'METRICS_'].flatMap((signal): Address[] => {

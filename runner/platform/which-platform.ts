@@ -5,10 +5,10 @@ import { ifTold } from './who-we-are.ts';
 import type { World } from './world.ts';
 
 /**
- * What tells a platform from others of its name, by what it is: `{ 'etcd cluster': 'cafe' }`. A lab is made anew for each use, so that ids tell
- * nothing of it: it is told by what it consists of.
+ * What distinguishes a platform from others with the same name: `{ 'etcd cluster': 'cafe' }`. A lab is recreated for each use, so its ids mean nothing; it
+ * is identified by its components instead.
  *
- * @param firedrill the version that the lab would be of
+ * @param firedrill the lab's version
  */
 export async function whichPlatform(world: World, { identity, inventory }: { readonly identity: Identity; readonly inventory: Inventory }, firedrill: string, clock: Clock): Promise<Readonly<Record<string, string>>> {
   const { enter, kubernetes } = world.environment;
@@ -22,7 +22,7 @@ export async function whichPlatform(world: World, { identity, inventory }: { rea
   return known(all);
 }
 
-/** The same for a platform that isn't made anew, by nothing but who answered. Pure. */
+/** The same for a permanent platform, from its identity alone. Pure. */
 export function platformIds({ accountId, etcdClusterId, clusterUid }: Identity): Readonly<Record<string, string>> {
   return known({ 'AWS account': accountId, 'etcd cluster': etcdClusterId, 'Kubernetes cluster': clusterUid });
 }

@@ -4,7 +4,7 @@ import { KubernetesFailure } from './clients/kubernetes-failure.ts';
 import { whoAreWe } from './clients/kubernetes-review.ts';
 import type { World } from './world.ts';
 
-/** As whom the platforms know us; what they don't tell is left out. */
+/** Our identity on each platform; omitted if it isn't reported. */
 export interface KnownAs {
   readonly aws?: string;
   readonly kubernetes?: string;
@@ -13,8 +13,8 @@ export interface KnownAs {
 const deadlineMs = 5_000;
 
 /**
- * Asks the platforms that a drill has looked at as whom they know us. It is for the record alone: a platform that doesn't
- * answer, or is too old to know the question, keeps no run from starting.
+ * Asks the platforms that a drill uses who we are. This is only for the record: a platform that doesn't answer, or is too old to support the call,
+ * doesn't stop a run.
  */
 export async function askWhoWeAre(world: World, { kubernetes }: { readonly kubernetes?: object | undefined }, clock: Clock): Promise<KnownAs> {
   const [aws, user] = await Promise.all([
@@ -28,7 +28,7 @@ export async function askWhoWeAre(world: World, { kubernetes }: { readonly kuber
   return { ...(aws ? { aws } : {}), ...(user ? { kubernetes: user } : {}) };
 }
 
-/** Who has refused something for want of a right; nobody where it failed for another reason. */
+/** Which platform refused something for lack of a permission; none if it failed for another reason. */
 export function deniedBy(error: unknown): readonly Grantor[] {
   if (error instanceof Refused) return error.deniedBy;
   if (error instanceof KubernetesFailure && error.status === 403) return ['kubernetes'];
@@ -36,7 +36,7 @@ export function deniedBy(error: unknown): readonly Grantor[] {
   return error instanceof Error && error.cause !== undefined ? deniedBy(error.cause) : [];
 }
 
-/** What a platform is asked for the record alone; undefined where it doesn't tell. */
+/** For a query that is only for the record; undefined if it gets no answer. */
 export async function ifTold(clock: Clock, ask: (signal: AbortSignal) => Promise<string | undefined>): Promise<string | undefined> {
   try {
     return await withDeadline(clock, deadlineMs, 'who we are', ask);

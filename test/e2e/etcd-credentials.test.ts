@@ -61,7 +61,7 @@ for (const { name, program, etcdctl: client } of etcds) describe(`${name} that w
     etcdctl(...root, 'user', 'add', 'drills:drills-password');
     const state = spawnSync(client, ['--endpoints', etcd.endpoints[0]!, '--user', 'drills:drills-password', 'endpoint', 'status'], { env: { ...process.env, ETCDCTL_API: '3' } });
     const { stderr } = await plan({ username: 'drills', password: 'drills-password' });
-    assert.match(stderr, state.status === 0 ? /matches no etcd member on a running EC2 instance/ : /^etcd at 127\.0\.0\.1:\d+ tells its state \(Status\) only to users with the role root .*give etcd\.username/);
+    assert.match(stderr, state.status === 0 ? /matches no etcd member on a running EC2 instance/ : /^etcd at 127\.0\.0\.1:\d+ gives its status only to users with the root role .*check etcd\.username/);
   });
 
   it('is asked beforehand for the hashes that probes need, which it tells to root alone', async () => {

@@ -94,7 +94,7 @@ for (const { name, program, etcdctl } of someEtcds) describe(`${name} with TLS, 
     assert.match(await says('own/cert.pem', 'own/key.pem'), /our certificate, .*own\/cert\.pem, expired at [-\d]+ [:\d]+ UTC: renew it/);
     await writeCertificates(own, ['localhost']);
     assert.match(await says('own/cert.pem', 'own/key.pem'), /the member refuses our certificate, .*own\/cert\.pem \(.*\): it has to come from an authority that the member trusts/);
-    assert.match(await says('cert.pem', 'own/key.pem'), /^environment: etcd\.tls: the key is that of another certificate; check /);
+    assert.match(await says('cert.pem', 'own/key.pem'), /^environment: etcd\.tls: the key belongs to a different certificate; check /);
     assert.match(await says('cert.pem', 'key.pem', 'http'), /the member speaks TLS only: give an https address/);
   });
 

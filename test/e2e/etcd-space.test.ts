@@ -67,7 +67,7 @@ for (const { name, program } of someEtcds) describe(`etcd-space on ${name}`, () 
     assert.equal(await write(etcd.endpoints[1]!, quota), full);
     assert.deepEqual(one.missed, []);
     await one.undo(plan);
-    assert.match(one.missed.join(), /^etcd has raised the alarm NOSPACE at member m1: it refuses writes, as its space is used up/);
+    assert.match(one.missed.join(), /^etcd has raised the alarm NOSPACE at member m1: it refuses writes because it is out of space/);
     assert.deepEqual(await writes(), [full, full, full]);
     const left = await fleet.members[0]!.alarms(10_000);
     assert.equal(left.length, 1);
@@ -85,7 +85,7 @@ describe('an etcd that firedrill makes refuse writes', function () {
   const killed = async (...options: string[]): Promise<void> => {
     const running = start('run', 'etcd-out-of-space', '--yes', '--set', 'room-again-after=5m', ...options);
     await running.says(/fault space: injected/);
-    assert.match((await expect(4, 'health', '--env', 'environments/default.yaml')).stdout, /^etcd has the alarm NOSPACE of a drill \(etcd-space\), and refuses writes/);
+    assert.match((await expect(4, 'health', '--env', 'environments/default.yaml')).stdout, /^etcd has the alarm NOSPACE from a drill \(etcd-space\), and refuses writes/);
     running.child.kill('SIGKILL');
     await running.ended;
   };

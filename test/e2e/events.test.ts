@@ -107,8 +107,8 @@ describe('events over a real cluster of three servers of NATS', () => {
     assert.equal(await log.inHand(), 0);
     await (await nats.manager.jetstream().consumers.get('drills', 'ledger')).next();
     assert.equal(await log.inHand(), 1, 'taken, and not processed yet');
-    await assert.rejects(log.backlog('drills.two', 'nobody'), /stream drills of NATS has no consumer nobody/);
-    await assert.rejects(log.read('elsewhere', () => {}), /no stream of NATS keeps the subject elsewhere/);
+    await assert.rejects(log.backlog('drills.two', 'nobody'), /NATS stream drills has no consumer nobody/);
+    await assert.rejects(log.read('elsewhere', () => {}), /no NATS stream holds the subject elsewhere/);
     await world.close();
   });
 
@@ -144,7 +144,7 @@ it('events over the protocol of Kafka are published, read back from all partitio
   assert.equal(await log.backlog('drills', 'ledger'), 40);
   await commit('newcomer', [0]);
   assert.equal(await log.backlog('drills', 'newcomer'), 40, 'where it has never committed anything, all is yet to be worked off');
-  await assert.rejects(log.backlog('drills', 'nobody'), /group nobody of Kafka has never processed anything of topic drills/);
+  await assert.rejects(log.backlog('drills', 'nobody'), /Kafka group nobody has never processed anything from topic drills/);
   await stopReading();
   await admin.close();
   await kafka.close();

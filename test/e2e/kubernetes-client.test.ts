@@ -177,9 +177,9 @@ describe('our client and a real API server:', () => {
     proxy.change(inProtobuf);
     try {
       await withClient(proxy.kubeconfig, async (other) => {
-        for (const ask of [() => other.workloads({}), () => other.nodes(), () => other.clusterUid()]) await assert.rejects(ask, /is not an answer of the API/);
+        for (const ask of [() => other.workloads({}), () => other.nodes(), () => other.clusterUid()]) await assert.rejects(ask, /is not from the API/);
         proxy.change(weathers['wrong answers']);
-        await assert.rejects(versionOf(other.connection), /is not an answer of the API/);
+        await assert.rejects(versionOf(other.connection), /is not from the API/);
       });
     } finally {
       await proxy.close();

@@ -47,7 +47,7 @@ describe('a change on a machine', () => {
     assert.equal(stateOf(child), 'T');
     assert.deepEqual(await machines.see(here, change), { took: true, inForce: true, says: 'it is stopped' });
     assert.deepEqual(await marksOf(change), [{ key: change.key, tags: change.tags }]);
-    await assert.rejects(machines.begin(here, change), /is in force here already/);
+    await assert.rejects(machines.begin(here, change), /is already in force here/);
     await machines.restore(here, change);
     assert.notEqual(stateOf(child), 'T');
     assert.deepEqual(await marksOf(change), []);

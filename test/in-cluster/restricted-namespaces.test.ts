@@ -47,6 +47,6 @@ describe('a namespace with the Pod Security level restricted', function () {
       slos: ['name: the nodes are ready, probe: nodes, recoversWithin: 50s'],
     });
     const { stderr } = await expectExit(2, 'plan', drill, '--env', file);
-    assert.match(stderr, /namespace guarded has the Pod Security level restricted, and only a privileged pod gets onto its node; give reach\.kubernetes\.namespace one of the level privileged/);
+    assert.match(stderr, /namespace guarded has the Pod Security level restricted, but only a privileged pod can access its node; set reach\.kubernetes\.namespace to one with the level privileged/);
   });
 });

@@ -2,9 +2,9 @@ export interface AclRule {
   readonly number: number;
   readonly egress: boolean;
   readonly action: 'allow' | 'deny';
-  /** Of IPv4 or IPv6. */
+  /** IPv4 or IPv6. */
   readonly cidr: string;
-  /** Which traffic it is about, in EC2's own words; left out: all. */
+  /** The traffic it applies to, in EC2's terms; all if omitted. */
   readonly only?: { readonly Protocol?: string; readonly PortRange?: { From?: number; To?: number }; readonly IcmpTypeCode?: { Type?: number; Code?: number } };
 }
 
@@ -14,7 +14,7 @@ export function isIpv6(cidr: string): boolean {
   return cidr.includes(':');
 }
 
-/** A rule in one line, the same for the same rule. */
+/** A rule as one line, in canonical form. */
 export function ruleText({ number, egress, action, cidr, only = {} }: AclRule): string {
   const { Protocol = allProtocols, PortRange } = only;
   const ports = PortRange ? ` ports ${PortRange.From}-${PortRange.To}` : '';

@@ -40,12 +40,12 @@ export interface AutoScalingClient {
   tag(groups: readonly string[], tags: Readonly<Record<string, string>>, signal?: AbortSignal): Promise<void>;
   untag(groups: readonly string[], tags: Readonly<Record<string, string>>, signal?: AbortSignal): Promise<void>;
   setLaunchTemplate(group: string, template: { id: string; version: string }, signal?: AbortSignal): Promise<void>;
-  /** TerminateInstanceInAutoScalingGroup: the orderly way, which the group knows of at once. Its size stays as it is. */
+  /** TerminateInstanceInAutoScalingGroup: the orderly way, which the group learns of at once. Its desired size doesn't change. */
   terminate(instance: string, signal?: AbortSignal): Promise<void>;
   close(): void;
 }
 
-/** The service's own limits: of groups in an answer, and of names in a question. */
+/** The service's limits: groups per response, and names per request. */
 const pageSize = 100;
 const mostNames = 50;
 
@@ -113,7 +113,7 @@ export async function connectAutoScaling(aws: AwsEnvironment, hooks: AwsHooks): 
         try {
           await client.send(new sdk.TerminateInstanceInAutoScalingGroupCommand(input), options);
         } catch (error) {
-          // Where the call was tried again, it may be ending since the first attempt.
+          // If the call was retried, the first attempt may already have started the termination.
           const isAgain = error instanceof sdk.AutoScalingServiceException && error.$metadata.attempts !== 1;
           if (codeOf(error) !== 'ValidationError' || !isAgain) throw error;
         }

@@ -9,26 +9,26 @@ interface Answer {
   };
 }
 
-/** A 200 whose body is not the action's answer: a page of some proxy, half an answer, nothing. */
+/** A 200 whose body is not the action's response: a proxy's page, a truncated response, or nothing. */
 export class WrongAnswer extends Error {
   override readonly name = 'WrongAnswer';
-  /** For the SDK, which tries reading calls again; what changes something may have happened. */
+  /** Tells the SDK to retry read-only calls; a mutating call may have taken effect. */
   readonly $retryable: object | undefined;
   constructor(action: string, text: string) {
     const seen = text.trim() === '' ? 'nothing' : text.trim().slice(0, 60);
-    super(`${action}: the answer is not AWS's (${seen})`);
+    super(`${action}: the response is not from AWS (${seen})`);
     this.$retryable = isLook(action) ? {} : undefined;
   }
 }
 
 /**
- * Makes sure that an answer is whole and the action's own before the SDK reads it: of any other XML, or of none, the SDK
- * makes an empty answer, and “nothing carries our tags” would be believed.
+ * Checks that a response is complete and belongs to the action before the SDK parses it. The SDK turns any other XML, or an empty body, into an empty
+ * result, and we would believe that nothing carries our tags.
  *
  * @param action such as `DescribeInstances`
- * @param answer what the SDK's transport gave; errors of the service are left to the SDK
+ * @param answer the result of the SDK's transport; service errors are left to the SDK
  * @param askedInJson the answer must then be JSON, whatever its content type says
- * @returns the same, its body still to be read
+ * @returns the same response, with its body still readable
  * @throws WrongAnswer
  */
 export async function requireWholeAnswer<T>(action: string, answer: T, askedInJson = false): Promise<T> {
@@ -42,10 +42,10 @@ export async function requireWholeAnswer<T>(action: string, answer: T, askedInJs
   return answer;
 }
 
-/** The query protocols name the one element after the action; S3 gives what was asked for, and nothing around it. */
+/** The query protocols name the root element after the action; S3 returns the requested document without a wrapper. */
 const ofS3: Readonly<Record<string, string>> = { GetPublicAccessBlock: 'PublicAccessBlockConfiguration' };
 
-/** Parsing is the SDK's. */
+/** Parsing is left to the SDK. */
 function isXml(name: string, text: string): boolean {
   return new RegExp(`^\\s*(?:<\\?xml[^>]*\\?>\\s*)?<${name}[\\s>]`).test(text) && text.trimEnd().endsWith(`</${name}>`);
 }

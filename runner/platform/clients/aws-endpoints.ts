@@ -3,7 +3,7 @@ import type { Environment } from '../../environment/index.ts';
 import { readAwsFiles } from './aws-files.ts';
 import type { Variables } from './proxy.ts';
 
-/** Those that firedrill asks, and those that give it credentials, as the SDK calls them. */
+/** The services that firedrill calls or gets credentials from, by their SDK names. */
 const services = ['EC2', 'Auto Scaling', 'Elastic Load Balancing v2', 'WAFV2', 'CloudTrail', 'CloudWatch', 'IAM', 'SSM', 'fis', 'S3', 'ARC Zonal Shift', 'STS', 'SSO', 'SSO OIDC'];
 
 type Settings = Partial<Pick<NonNullable<Environment['aws']>, 'profile' | 'endpoint'>>;
@@ -14,18 +14,17 @@ interface NamedEndpoint {
   readonly text: string;
 }
 
-/** The profile that counts: that of the environment file, that of AWS_PROFILE, or `default`. */
+/** The profile in effect: from the environment file, from AWS_PROFILE, or `default`. */
 export function profileName({ profile }: Settings, { AWS_PROFILE: usual }: Variables): string {
   return profile ?? (usual || 'default');
 }
 
 /**
- * Where a service is in place of AWS's own address when the environment file names none: by the variables AWS_ENDPOINT_URL and
- * AWS_ENDPOINT_URL_<service>, or by endpoint_url in AWS's configuration file. The SDK would take that of AWS_PROFILE, whichever profile
- * it is told.
+ * A service's custom endpoint, if the environment file names none: from AWS_ENDPOINT_URL, AWS_ENDPOINT_URL_<service>, or endpoint_url in the AWS
+ * config file. The SDK would use the one of AWS_PROFILE, whichever profile it is given.
  *
  * @param id as the SDK calls the service: `Auto Scaling`
- * @throws ExpectedError when the profile names a section of services that is not there
+ * @throws ExpectedError when the profile names a services section that doesn't exist
  */
 export async function configuredEndpoint(aws: Settings, variables: Variables, id: string): Promise<NamedEndpoint | undefined> {
   const files = await readAwsFiles();
@@ -36,24 +35,24 @@ export async function configuredEndpoint(aws: Settings, variables: Variables, id
   const variable = [`AWS_ENDPOINT_URL_${key.toUpperCase()}`, 'AWS_ENDPOINT_URL'].find((one) => variables[one]);
   if (variable !== undefined) return { by: `the variable ${variable}`, text: variables[variable]! };
   const own = profile['services'];
-  if (own && !files.services.has(own)) throw new ExpectedError(`profile ${name} in AWS's configuration file names services ${own}, and there is no section [services ${own}]`);
+  if (own && !files.services.has(own)) throw new ExpectedError(`profile ${name} in AWS's configuration file names services ${own}, but there is no section [services ${own}]`);
   const text = (own && files.services.get(own)?.[`${key.toLowerCase()}.endpoint_url`]) || profile['endpoint_url'];
   return text ? { by: `endpoint_url of profile ${name} in AWS's configuration file`, text } : undefined;
 }
 
-/** The same as the SDK's clients want to be told of it, so that they look for none themselves. */
+/** The same as SDK client options, so that the clients don't look for one themselves. */
 export async function endpointOf(aws: Settings, variables: Variables, id: string) {
   const endpoint = aws.endpoint ?? (await configuredEndpoint(aws, variables, id))?.text;
   return { ignoreConfiguredEndpointUrls: true, ...(endpoint === undefined ? {} : { endpoint }) };
 }
 
-/** Those of all services, each once. */
+/** The custom endpoints of all services, without duplicates. */
 export async function configuredEndpoints(aws: Settings, variables: Variables): Promise<readonly NamedEndpoint[]> {
   const found = (await Promise.all(services.map((id) => configuredEndpoint(aws, variables, id)))).filter((one) => one !== undefined);
   return [...new Map(found.map((one) => [`${one.by} ${one.text}`, one])).values()];
 }
 
-/** The region of a profile of the `aws` command, as that command finds it. */
+/** A profile's region, resolved the way the AWS CLI does it. */
 export async function configuredRegion(profile: string, variables: Variables): Promise<string | undefined> {
   const { loadSharedConfigFiles } = await import('@smithy/core/config');
   const { configFile } = await loadSharedConfigFiles();

@@ -1,16 +1,16 @@
 import { FileRefused, readText } from '../../../scenarios/read-file.ts';
 
-/** What a section says, by keys in small letters; those of a part, such as `ec2` in `services`, as `ec2.endpoint_url`. */
+/** A section's settings, by lower-case key; nested ones, such as `ec2` in `services`, as `ec2.endpoint_url`. */
 export type Settings = Readonly<Record<string, string | undefined>>;
 
-/** The configuration and the credentials file of AWS's tools, read as one: what the credentials file says goes first. */
+/** The AWS config and credentials files, merged; the credentials file takes precedence. */
 export type AwsFiles = Readonly<Record<'profile' | 'sso-session' | 'services', ReadonlyMap<string, Settings>>>;
 
 const limitBytes = 4 * 1024 * 1024;
 
 /**
- * Reads them as the aws command does, and has the SDK read the same: its own reader drops names with spaces, keys in capitals and keys
- * with a colon. Who makes one of its clients calls this before.
+ * Reads them the way the AWS CLI does, and makes the SDK see the same: its own parser drops names with spaces, upper-case keys and keys with a colon.
+ * Call this before creating an SDK client.
  */
 export async function readAwsFiles(): Promise<AwsFiles> {
   const { externalDataInterceptor, getHomeDir, loadConfig } = await import('@smithy/core/config');
@@ -33,7 +33,7 @@ export async function readAwsFiles(): Promise<AwsFiles> {
   return files;
 }
 
-/** A profile, and those that it takes its credentials from, one after another. */
+/** A profile, followed by the chain of its source profiles. */
 export function* sourcesOf({ profile: profiles }: AwsFiles, first: string): Generator<{ readonly name: string; readonly settings: Settings | undefined }> {
   const seen = new Set<string>();
   for (let name: string | undefined = first; name && !seen.has(name); name = profiles.get(name)?.['source_profile']) {
@@ -42,7 +42,7 @@ export function* sourcesOf({ profile: profiles }: AwsFiles, first: string): Gene
   }
 }
 
-/** One that is missing or can't be read has nothing in it, as for the aws command. */
+/** A missing or unreadable file counts as empty, as it does for the AWS CLI. */
 async function textIn(path: string): Promise<string> {
   try {
     return await readText(path, limitBytes);
@@ -57,7 +57,7 @@ interface Section {
   readonly settings: Record<string, string | undefined>;
 }
 
-/** By the rules of Python's configparser: what is indented deeper than its key goes on with the value, or is a part with keys of its own. */
+/** Follows Python's configparser: a line indented deeper than its key continues the value, or is a nested setting. */
 export function sectionsIn(text: string): readonly Section[] {
   const sections: Section[] = [];
   let key: string | undefined;
@@ -82,13 +82,13 @@ export function sectionsIn(text: string): readonly Section[] {
   return sections;
 }
 
-/** As a shell parts them: `profile "my team"` are two. */
+/** Splits like a shell: `profile "my team"` is two words. */
 function wordsOf(header: string): string[] {
   const words = header.match(/(?:\\.|"(?:\\.|[^"\\])*"|'[^']*'|[^\s"'\\])+/g) ?? [];
   return words.map((word) => word.replaceAll(/\\(.)|"((?:\\.|[^"\\])*)"|'([^']*)'/g, (_all, plain?: string, double?: string, single?: string) => plain ?? double?.replaceAll(/\\(["\\])/g, '$1') ?? single ?? ''));
 }
 
-/** The SDK's reader takes any name after a dot, but for those that every object of JavaScript has, and those that look like a comment. */
+/** The SDK's parser accepts any name after a dot, except JavaScript's built-in object keys and names that look like a comment. */
 function forSdk(files: AwsFiles): string {
   const lines = Object.entries(files).flatMap(([kind, sections]) =>
     [...sections].flatMap(([name, settings]) => (name in {} || /\s[#;]/.test(name) ? [] : [`[${kind}.${name}]`, ...Object.entries(settings).flatMap(([key, value]) => (value ? [`${key}=${value}`] : []))])),

@@ -10,7 +10,7 @@ import { agentBehind, httpsProxy, type Variables } from './proxy.ts';
 type Provider = ReturnType<typeof import('@aws-sdk/credential-provider-node').defaultProvider>;
 type Credentials = Awaited<ReturnType<Provider>>;
 
-/** How all services of AWS are reached, those too that give credentials: as by the aws command. */
+/** How all AWS services are reached, including those that issue credentials: the same way as by the AWS CLI. */
 export interface AwsLink {
   readonly requestHandler: {
     readonly connectionTimeout: number;
@@ -23,14 +23,14 @@ export interface AwsLink {
 
 const connectionTimeoutMs = 3000;
 const requestTimeoutMs = 10_000;
-/** As the SDK's own agent. */
+/** Same as the SDK's own agent. */
 const maxSockets = 50;
-/** A bundle of every authority there is has a few hundred kilobytes. */
+/** A bundle of every CA is a few hundred kilobytes. */
 const bundleLimitBytes = 4 * 1024 * 1024;
 
 /**
- * @param variables those of this process: HTTPS_PROXY, NO_PROXY, AWS_CA_BUNDLE; what else the SDK knows it reads itself
- * @throws ExpectedError when a proxy or a bundle of certificates is named that can't be used
+ * @param variables this process's HTTPS_PROXY, NO_PROXY and AWS_CA_BUNDLE; the SDK reads the others itself
+ * @throws ExpectedError if the configured proxy or CA bundle can't be used
  */
 export async function linkToAws(aws: AwsEnvironment, { variables, mask }: { readonly variables: Variables; readonly mask: Mask }): Promise<AwsLink> {
   const isPlain = aws.endpoint?.startsWith('http:') === true && aws.credentials !== undefined;
@@ -44,7 +44,7 @@ export async function linkToAws(aws: AwsEnvironment, { variables, mask }: { read
   return { requestHandler, credentials: aws.credentials ? given(aws.credentials) : await fromChain(aws, variables, requestHandler) };
 }
 
-/** Undefined where the SDK's own does. */
+/** Undefined if the SDK's own agent will do. */
 async function agentFor(aws: AwsEnvironment, variables: Variables, mask: Mask): Promise<Agent | undefined> {
   const proxy = httpsProxy(variables);
   if (proxy && proxy.password !== '') {
@@ -61,24 +61,24 @@ function given({ accessKeyId, secretAccessKey, sessionToken }: NonNullable<AwsEn
   return { accessKeyId, secretAccessKey, ...(sessionToken === undefined ? {} : { sessionToken }) };
 }
 
-/** By any of these a profile says where its credentials come from. */
+/** Any of these keys gives a profile its own source of credentials. */
 const credentialKeys = ['aws_access_key_id', 'role_arn', 'credential_source', 'credential_process', 'web_identity_token_file', 'sso_start_url', 'sso_session', 'sso_account_id', 'login_session'];
 
 /**
- * Those who give credentials, STS and SSO, are asked by clients of the SDK's own, which have to go the same way. A profile that is named
- * and fails, or is not there, is an error: the rest of the chain, down to the role of this machine, would be somebody else.
+ * The SDK calls STS and SSO with clients of its own, which must take the same route. A named profile that fails or doesn't exist is an error: the
+ * rest of the chain, down to this machine's role, would be a different identity.
  */
 async function fromChain(aws: AwsEnvironment, variables: Variables, requestHandler: AwsLink['requestHandler']): Promise<Provider> {
   const files = await readAwsFiles();
   const isByKeys = aws.profile === undefined && Boolean(variables['AWS_ACCESS_KEY_ID']);
-  // Keys in variables go before AWS_PROFILE.
+  // Keys in variables take precedence over AWS_PROFILE.
   const profile = isByKeys ? undefined : (aws.profile ?? (variables['AWS_PROFILE'] || undefined));
   const found = files.profile.get(profile ?? 'default');
   if (profile !== undefined && !found) {
-    return refused(`AWS's configuration files have no profile ${profile}; check aws.profile and AWS_PROFILE, or make it: aws configure --profile ${quoted(profile)}`);
+    return refused(`AWS's configuration files have no profile ${profile}; check aws.profile and AWS_PROFILE, or create it: aws configure --profile ${quoted(profile)}`);
   }
   const lost = [...sourcesOf(files, profileName(aws, variables))].find(({ settings }) => settings?.['sso_session'] && !files['sso-session'].has(settings['sso_session']));
-  if (lost && !isByKeys) return refused(`profile ${lost.name} logs in by sso-session ${lost.settings!['sso_session']}, which AWS's configuration file doesn't have; make it: aws configure sso-session`);
+  if (lost && !isByKeys) return refused(`profile ${lost.name} logs in with sso-session ${lost.settings!['sso_session']}, which AWS's configuration file doesn't have; create it: aws configure sso-session`);
   const { getDefaultRoleAssumer, getDefaultRoleAssumerWithWebIdentity } = await import('@aws-sdk/client-sts');
   const asks = async (id: string) => ({ requestHandler, ...(await endpointOf({ ...aws, endpoint: undefined }, variables, id)) });
   const ofSts = { ...(await asks('STS')), region: found?.['region'] ?? aws.region };
@@ -91,7 +91,7 @@ async function fromChain(aws: AwsEnvironment, variables: Variables, requestHandl
   };
   const isOwn = profile !== undefined && credentialKeys.some((key) => found![key]);
   const provider = isOwn ? (await import('@aws-sdk/credential-provider-ini')).fromIni(settings) : (await import('@aws-sdk/credential-provider-node')).defaultProvider(settings);
-  // Clients tell it the region when they ask; nobody else does, and a login can't be renewed without.
+  // Clients pass the region when they ask for credentials; other callers don't, and a login can't be renewed without it.
   return (asked) => provider({ callerClientConfig: { region: async () => aws.region }, ...asked });
 }
 
@@ -101,7 +101,7 @@ function refused(why: string): Provider {
   };
 }
 
-/** The authorities that are trusted in place of Node's: of AWS_CA_BUNDLE, or `ca_bundle` of the profile. */
+/** The CAs to trust instead of Node's: from AWS_CA_BUNDLE, or the profile's `ca_bundle`. */
 async function authorities(aws: AwsEnvironment, variables: Variables): Promise<Buffer | undefined> {
   const fromVariable = variables['AWS_CA_BUNDLE'];
   const name = profileName(aws, variables);
@@ -112,7 +112,7 @@ async function authorities(aws: AwsEnvironment, variables: Variables): Promise<B
   } catch (error) {
     if (!(error instanceof FileRefused)) throw error;
     const where = fromVariable ? 'the variable AWS_CA_BUNDLE' : `ca_bundle of profile ${name} in AWS's configuration file`;
-    throw new ExpectedError(`${where} is ${path}, which ${error.message}; give a file of certificates in PEM, or leave it out`, undefined, { cause: error });
+    throw new ExpectedError(`${where} is ${path}, which ${error.message}; give a PEM file with certificates, or leave it out`, undefined, { cause: error });
   }
 }
 

@@ -8,30 +8,30 @@ import type { AwsEnvironment, AwsLink } from './aws-link.ts';
 import type { Variables } from './proxy.ts';
 import { ProxyFailure } from './proxy-failure.ts';
 
-/** What the clients tell to whoever counts and records. */
+/** How the clients report their calls for counting and recording. */
 export interface AwsHooks {
-  /** Goes into the user agent of each call, so that CloudTrail shows who it was: names, each with its value. */
+  /** Name and value pairs for the user agent of each call, so that CloudTrail shows who made it. */
   readonly userAgent: readonly (readonly [string, string])[];
-  /** Before each request on the wire, retries included: it is made once this resolves. */
+  /** Called before each request, including retries, which is sent once this resolves. */
   turn(action: string): Promise<void>;
-  /** When the service told us to slow down. The call is tried again. */
+  /** Called when the service throttles us. The call is retried. */
   throttled(action: string, code: string): void;
-  /** Is told of the credentials that calls are signed with, wherever they came from. */
+  /** Receives the credentials that calls are signed with, wherever they came from. */
   readonly mask: Mask;
   /** Each attempt at a call that changes something, once its outcome is known. */
   changed(change: Change): void;
   readonly clock: Clock;
-  /** Those of this process, which may name addresses of services. */
+  /** This process's variables, which may set service endpoints. */
   readonly variables: Variables;
   /** How AWS is reached, and with which credentials: made once for all services. */
   link(): Promise<AwsLink>;
 }
 
-/** How often a call is tried when the service throttles it or stumbles, with back-off in between. */
+/** How many attempts a call gets when it is throttled or fails transiently, with back-off in between. */
 const maxAttempts = 5;
 
 /**
- * What all services' clients are made with.
+ * The configuration shared by all service clients.
  *
  * @param id as the SDK calls the service: `Auto Scaling`
  */
@@ -54,14 +54,14 @@ interface CallContext {
   readonly __smithy_context?: { readonly selectedHttpAuthScheme?: { readonly identity?: object } };
 }
 
-/** Profiles, containers, roles and the rest of the chain give their credentials when a call is made. */
+/** Profiles, containers, roles and the rest of the chain only supply their credentials when a call is made. */
 function hideCredentials(context: CallContext, mask: Mask): void {
   const { secretAccessKey, sessionToken } = (context.__smithy_context?.selectedHttpAuthScheme?.identity ?? {}) as { secretAccessKey?: string; sessionToken?: string };
   if (secretAccessKey !== undefined) mask.add(secretAccessKey, { of: 'AWS credentials: the secret access key' });
   if (sessionToken !== undefined) mask.add(sessionToken, { of: 'AWS credentials: the session token' });
 }
 
-/** The part of an SDK client that hooks are hung into. */
+/** The part of an SDK client that hooks attach to. */
 interface Hookable {
   middlewareStack: {
     add(
@@ -72,8 +72,8 @@ interface Hookable {
 }
 
 /**
- * Paces and counts each request of a client, tells of throttling and of what is changed. It sits inside the SDK's retries, where
- * each attempt passes, and around its deserializer, where errors have got their names.
+ * Paces and counts a client's requests, and reports throttling and changes. It sits inside the SDK's retry loop, so that it sees every attempt, and
+ * outside its deserializer, so that errors already have their names.
  */
 export function hookInto(client: Hookable, hooks: AwsHooks, service: ChangedService): void {
   client.middlewareStack.add(
@@ -82,7 +82,7 @@ export function hookInto(client: Hookable, hooks: AwsHooks, service: ChangedServ
       hideCredentials(context, hooks.mask);
       const { input } = args as { input: object };
       const isDryRun = 'DryRun' in input && input.DryRun === true;
-      // Whoever reads what was called must not take a question for a change.
+      // A reader of the call counts must not mistake a dry run for a change.
       await hooks.turn(isDryRun ? `${action} (dry run)` : action);
       const sentMs = hooks.clock.now();
       const tell = (outcome: string, answered: unknown): void => {
@@ -131,10 +131,9 @@ function namedIn(input: object): string[] {
 }
 
 /**
- * Makes a call and names what went wrong. Returns as soon as `signal` aborts, also when the SDK is waiting between two
- * attempts.
+ * Makes a call and explains any failure. Returns as soon as `signal` aborts, even while the SDK is waiting between attempts.
  *
- * @throws ExpectedError for what the user can fix; the signal's reason; other errors of the service as they come
+ * @throws ExpectedError for what the user can fix; the signal's reason; other errors of the service unchanged
  */
 export async function calling<T>(aws: AwsEnvironment, action: string, signal: AbortSignal | undefined, work: Promise<T>): Promise<T> {
   const { promise: aborted, reject } = Promise.withResolvers<never>();
@@ -174,9 +173,9 @@ const unreachable = new Set([
 ]);
 
 /**
- * What the caller of a call is told that has failed for good.
+ * The error to give the caller when a call has failed for good.
  *
- * @returns an ExpectedError for what the user can fix or wait for; else the error as it came
+ * @returns an ExpectedError for what the user can fix or wait for; otherwise the original error
  */
 export function explain(error: unknown, action: string, aws: AwsEnvironment): unknown {
   const code = codeOf(error);
@@ -185,8 +184,8 @@ export function explain(error: unknown, action: string, aws: AwsEnvironment): un
   if (error instanceof ProxyFailure) return expected(`AWS ${action}: ${message}; check HTTPS_PROXY and NO_PROXY`);
   if (code === 'CredentialsProviderError' || /could not load credentials/i.test(message)) {
     const own = aws.profile === undefined ? '' : ` --profile ${quoted(aws.profile)}`;
-    if (/sso/i.test(message) && /expired|invalid|refresh/i.test(message)) return expected(`AWS credentials: the login by SSO is over; log in again: aws sso login${own}`);
-    if (/multi-factor/i.test(message)) return expected(`AWS credentials: the profile wants a code (mfa_serial), which nobody can type here; get a session first: eval "$(aws configure export-credentials${own} --format env)", and leave aws.profile out`);
+    if (/sso/i.test(message) && /expired|invalid|refresh/i.test(message)) return expected(`AWS credentials: the SSO login has expired; log in again: aws sso login${own}`);
+    if (/multi-factor/i.test(message)) return expected(`AWS credentials: the profile needs an MFA code (mfa_serial), which cannot be entered here; get a session first: eval "$(aws configure export-credentials${own} --format env)", and leave aws.profile out`);
     const source = aws.profile === undefined ? 'the default chain' : `profile ${aws.profile}`;
     return expected(`AWS credentials: none found in ${source}; set aws.profile or aws.credentials in the environment file, or log in (${message})`);
   }
@@ -194,13 +193,13 @@ export function explain(error: unknown, action: string, aws: AwsEnvironment): un
   if (rejectedCredentials.has(code)) return expected(`AWS does not accept the credentials (${code}: ${message})`);
   if (denied.has(code)) return expected(`AWS ${action} is not allowed for these credentials (${code}): grant it in IAM. ${message}`);
   const { attempts = 1 } = (error as { $metadata?: { attempts?: number } } | undefined)?.$metadata ?? {};
-  if (isThrottled(error)) return new ExpectedError(`AWS throttles ${action} (${code}) and has refused it ${attempts === 1 ? 'once' : `${attempts} times`}; try again when this account makes fewer calls`, exitCodes.inconclusive, { cause: error });
+  if (isThrottled(error)) return new ExpectedError(`AWS is throttling ${action} (${code}) and refused it ${attempts === 1 ? 'once' : `${attempts} times`}; try again when this account makes fewer calls`, exitCodes.inconclusive, { cause: error });
   const { statusCode = 0, headers } = (error as { $response?: { statusCode: number; headers: Record<string, string> } } | undefined)?.$response ?? {};
   if (headers?.['content-type']?.startsWith('text/html') && statusCode >= 400) {
-    const said = `AWS ${action}: ${aws.endpoint ?? 'the endpoint'} answered with a web page (HTTP ${statusCode}), not as AWS does`;
-    // Emulators fail with 500 at what they don't know; before AWS itself that is a proxy in trouble.
+    const said = `AWS ${action}: ${aws.endpoint ?? 'the endpoint'} answered with a web page (HTTP ${statusCode}), not an AWS response`;
+    // Emulators return 500 for calls they don't know; in front of real AWS it means a failing proxy.
     const isUnknown = [404, 405, 501].includes(statusCode) || (statusCode === 500 && aws.endpoint !== undefined);
-    return isUnknown ? new NotServed(`${said}: this service does not seem to be served there`, undefined, { cause: error }) : expected(`${said}; check what stands in front of it, such as a proxy`);
+    return isUnknown ? new NotServed(`${said}: this service does not seem to be available there`, undefined, { cause: error }) : expected(`${said}; check what sits in front of it, such as a proxy`);
   }
   const { hostname, address } = (error ?? {}) as { hostname?: string; address?: string };
   if (unreachable.has(code)) {

@@ -1,7 +1,7 @@
 import type { Clock } from '../../core/index.ts';
 import { isLook } from './aws-codes.ts';
 
-/** Calls on an API by action, and how they came. */
+/** API calls by action, and their peak rate. */
 export interface CallCounts {
   readonly byAction: ReadonlyMap<string, number>;
   /** The most calls that were made within any one second. */
@@ -14,21 +14,21 @@ export interface CallPace extends CallCounts {
 }
 
 const secondMs = 1_000;
-/** One below what a report may show at most: timers are a little late, and push calls into the next second. */
+/** One less than the most that a report may show: timers fire slightly late and push calls into the next second. */
 const mostInASecond = 9;
-/** What the services allow less of: two look-ups a second in an account and region, and others ask too. A little more than a second, as timers are late. */
+/** Actions with a lower limit: two lookups a second per account and region, shared with others. The window is a little over a second, since timers fire late. */
 const scarce: Readonly<Record<string, { readonly most: number; readonly withinMs: number } | undefined>> = { LookupEvents: { most: 2, withinMs: 1_100 } };
 
 /**
- * Spreads the calls of a run, retries included: never more than nine in any second, as the services throttle accounts, not
- * callers. Calls that change something go before those that look.
+ * Paces a run's calls, including retries: never more than nine in any second, since the services throttle accounts, not callers. Mutating calls go
+ * before read-only ones.
  */
 export function callPace(clock: Clock): CallPace {
   const byAction = new Map<string, number>();
   /** When the last calls were made, oldest first. */
   const made: number[] = [];
   const waiting: { urgent: boolean; go: () => void; action: string }[] = [];
-  /** Of scarce actions, likewise. */
+  /** The same for each scarce action. */
   const madeOf = new Map<string, number[]>();
   let most = 0;
   let armed: { readonly atMs: number; readonly takeBack: () => void } | undefined;
@@ -36,7 +36,7 @@ export function callPace(clock: Clock): CallPace {
   const forget = (nowMs: number): void => {
     while (made.length > 0 && made[0]! <= nowMs - secondMs) made.shift();
   };
-  /** From when on one more of this action is allowed, whatever else is asked. */
+  /** The earliest time at which this action's own limit allows another call. */
   const allowedFromMs = (action: string): number => {
     const limit = scarce[action];
     const before = limit && madeOf.get(action)?.at(-limit.most);

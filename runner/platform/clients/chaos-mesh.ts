@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { Resource } from './kubernetes-list.ts';
 
-/** Those kinds of chaos that pods are selected for. Chaos Mesh has others for clouds and bare machines. */
+/** The kinds of chaos that target pods. Chaos Mesh has others for clouds and physical machines. */
 export const chaosKinds = ['NetworkChaos', 'IOChaos', 'TimeChaos', 'StressChaos', 'DNSChaos', 'HTTPChaos', 'KernelChaos', 'JVMChaos', 'PodChaos'] as const;
 export type ChaosKind = (typeof chaosKinds)[number];
 
@@ -24,7 +24,7 @@ const chaosSchema = z.object({
               z.object({
                 /** `<namespace>/<pod>`, for many kinds with `/<container>`. */
                 id: z.string(),
-                /** `Not Injected` and `Injected`; between the two with what is waited for, such as `Not Injected/Wait`. */
+                /** `Not Injected` and `Injected`; in between, with the pending step, such as `Not Injected/Wait`. */
                 phase: z.string(),
                 injectedCount: z.number().default(0),
                 events: z.array(z.object({ type: z.string(), message: z.string().default('') })).default([]),
@@ -38,7 +38,7 @@ const chaosSchema = z.object({
 });
 export type ChaosObject = z.output<typeof chaosSchema>;
 
-/** @throws when this is no status that Chaos Mesh 2 writes */
+/** @throws if this isn't a Chaos Mesh 2 status */
 export function readChaos(object: unknown): ChaosObject {
   return chaosSchema.parse(object);
 }
@@ -52,7 +52,7 @@ export function phaseOf({ status }: ChaosObject, { namespace = '', name }: { rea
   return { isInjected: open === undefined, says: open === undefined ? 'Injected' : `${open.phase}${why && `: ${why}`}` };
 }
 
-/** `AllInjected` is also true before anything was selected, and while all is stopped. */
+/** `AllInjected` is also true before anything was selected, and while everything is stopped. */
 export function isAllInjected({ status }: ChaosObject): boolean {
   const isSo = (type: string): boolean => status.conditions.some((condition) => condition.type === type && condition.status === 'True');
   return isSo('Selected') && isSo('AllInjected') && status.experiment.containerRecords.length > 0;

@@ -6,7 +6,7 @@ export interface CloudTrailClient {
    * The request ids of the calls of one action that CloudTrail has delivered so far.
    *
    * @param action such as `TerminateInstances`
-   * @param fromMs UTC, as `toMs`
+   * @param fromMs UTC, like `toMs`
    */
   requestIds(action: string, window: { readonly fromMs: number; readonly toMs: number }, signal?: AbortSignal): Promise<ReadonlySet<string>>;
   close(): void;

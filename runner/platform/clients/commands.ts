@@ -18,9 +18,9 @@ export interface OwnCommand {
   readonly timeoutMs: number;
 }
 
-/** Says on this machine that a command was begun here, and whose it is, for a sweep that has no journal. */
+/** A local record that a command was started, and by which run, for a sweep that has no journal. */
 export interface CommandMark {
-  /** The same for the same fault of the same run; good for the name of a file. */
+  /** The same for the same fault of the same run; safe as a file name. */
   readonly key: string;
   readonly tags: Readonly<Record<string, string>>;
 }
@@ -29,24 +29,23 @@ export interface CommandsClient {
   /** Why it can't be started; undefined when it can. */
   missing(command: Pick<OwnCommand, 'words' | 'folder'>): Promise<string | undefined>;
   /**
-   * Runs it to its end. It never outlives this process, nor `signal`: then it and what it has started are asked to end, and killed after
-   * some seconds.
+   * Runs it to completion. It never outlives this process or `signal`: it and its children are then asked to exit, and killed a few seconds later.
    *
-   * @param mark on the disk before it begins
-   * @returns its exit code, and the last that it said
+   * @param mark written to disk before it starts
+   * @returns its exit code, and the end of its output
    * @throws ExpectedError when it can't be started, or took too long; the signal's reason
    */
   run(command: OwnCommand, options?: { readonly signal?: AbortSignal; readonly mark?: CommandMark; heard?(line: string): void }): Promise<{ readonly exitCode: number; readonly said: string }>;
-  /** Waits until what was begun under this mark has ended, whoever began it. */
+  /** Waits until the command started under this mark has exited, whoever started it. */
   ended(key: string, signal: AbortSignal): Promise<void>;
-  /** Those that are there, each with the path of its file. */
+  /** The existing marks, each with the path of its file. */
   marks(): Promise<(CommandMark & { readonly path: string })[]>;
   unmark(key: string): Promise<void>;
 }
 
 /**
- * Begins the command once it is told to, and ends it, with all that it has started, when nobody holds its input any more: neither the end
- * of firedrill nor a deadline leaves something behind that breaks on while the undo runs.
+ * Starts the command on request, and kills it and its children when its input closes, so that neither firedrill's exit nor a deadline leaves
+ * something running that keeps breaking things during the undo.
  */
 const guard = `exec 3<&0 < /dev/null
 ending=
@@ -64,14 +63,14 @@ exit "$code"`;
 
 const markSchema = z.object({ key: z.string(), tags: z.record(z.string(), z.string()), pid: z.int(), started: z.number().optional() });
 const lookAgainMs = 100;
-/** More says no more, and journals are read as a whole. */
+/** Longer lines add nothing, and journals are read whole. */
 const longestLine = 300;
 
 /** Commands on the machine that firedrill runs on, with the variables of its process. */
 export function connectCommands({ variables, clock }: { readonly variables: Variables; readonly clock: Clock }): CommandsClient {
   const folder = (): string => {
     const own = ownFolder('runtime', variables);
-    if (own === undefined) throw new ExpectedError('there is no folder of your own on this machine to write down what runs; name one in FIREDRILL_RUNTIME_DIR');
+    if (own === undefined) throw new ExpectedError('there is no private folder on this machine in which to record running commands; set one with FIREDRILL_RUNTIME_DIR');
     return join(own, 'commands');
   };
   const fileOf = (key: string): string => join(folder(), `${key}.json`);
@@ -83,14 +82,14 @@ export function connectCommands({ variables, clock }: { readonly variables: Vari
     async missing({ words: [program = ''], folder: where }) {
       const places = program.includes('/') ? [program] : (variables['PATH'] ?? '').split(delimiter).map((one) => join(one, program));
       const found = await Promise.all(places.map((path) => isRunnable(path)));
-      if (!found.includes(true)) return `there is no program ${program}${program.includes('/') ? ' that may be run' : ' in PATH'}`;
+      if (!found.includes(true)) return `there is no program ${program}${program.includes('/') ? ' that is executable' : ' in PATH'}`;
       return (await isRunnable(where)) ? undefined : `there is no folder ${where}`;
     },
 
     async run({ words, folder: where, timeoutMs }, { signal, mark, heard } = {}) {
       signal?.throwIfAborted();
       const text = words.map(quoted).join(' ');
-      // In a group of its own: Ctrl-C is for firedrill, which ends it in its own way.
+      // In its own process group: Ctrl-C is for firedrill, which stops the command its own way.
       const child = spawn('/bin/sh', ['-c', guard, 'firedrill', ...words], { cwd: where, env: variables, detached: true, stdio: ['pipe', 'pipe', 'pipe'] });
       const said: string[] = [];
       const mask = maskForProgram(words, variables);
@@ -103,7 +102,7 @@ export function connectCommands({ variables, clock }: { readonly variables: Vari
           heard?.(seen);
         });
       }
-      // Whoever ends early has said why.
+      // If it exits early, its output says why.
       child.stdin.on('error', () => {});
       const end = (): void => void child.stdin.end();
       let isLate = false;
@@ -122,11 +121,11 @@ export function connectCommands({ variables, clock }: { readonly variables: Vari
         }
         if (child.stdin.writable) child.stdin.write('begin\n');
         const [code, killedBy] = await exited;
-        // What it leaves running may keep its outputs open for ever.
+        // Processes it leaves running may keep its outputs open forever.
         await Promise.race([closed, clock.sleep(lookAgainMs)]);
         signal?.throwIfAborted();
-        if (isLate) throw new ExpectedError(`${text} did not end within ${time(timeoutMs)}, and was ended${said.length > 0 ? `; it said: ${lastLines(said.join('\n'))}` : ''}`);
-        if (code === null) throw new ExpectedError(`${text} was ended by ${killedBy}`);
+        if (isLate) throw new ExpectedError(`${text} did not finish within ${time(timeoutMs)}, and was stopped${said.length > 0 ? `; it said: ${lastLines(said.join('\n'))}` : ''}`);
+        if (code === null) throw new ExpectedError(`${text} was killed by ${killedBy}`);
         return { exitCode: code, said: lastLines(said.join('\n')) };
       } catch (error) {
         end();
@@ -163,7 +162,7 @@ async function isRunnable(path: string): Promise<boolean> {
   return access(path, constants.X_OK).then(() => true, () => false);
 }
 
-/** A later process may have its number. */
+/** Its pid may have been reused. */
 function isAlive({ pid, started }: z.output<typeof markSchema>): boolean {
   if (started !== undefined && seesProcesses()) return startTimeOf(pid) === started;
   try {

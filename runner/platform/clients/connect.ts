@@ -15,13 +15,13 @@ export interface ConnectOptions {
   readonly run?: string | undefined;
   readonly version: string;
   readonly clock: Clock;
-  /** Is told of the credentials that clients find or are given. */
+  /** Receives the credentials that clients find or are given. */
   readonly mask: Mask;
-  /** Where the harness itself stands, when it is a pod. */
+  /** Where the harness itself runs, if it is a pod. */
   readonly ownPlace?: OwnPlace | undefined;
-  /** The variables of this process: those of proxies and certificates are heeded as the platforms' own tools do. */
+  /** This process's variables: proxy and certificate settings are honoured the way the platforms' own tools do. */
   readonly variables?: Variables;
-  /** How AWS and Kubernetes are reached, in place of what variables and files of this machine say: requests can go elsewhere than to sockets. */
+  /** Overrides how AWS and Kubernetes are reached, ignoring this machine's variables and files, so that requests needn't go to sockets. */
   readonly links?: { aws?(): Promise<AwsLink>; kubernetes?(): Promise<LoadedKubeconfig> } | undefined;
 }
 
@@ -30,7 +30,7 @@ const throttledEveryMs = 5000;
 /**
  * The platform that an environment file names. Nothing is loaded or dialled before somebody asks for a client.
  *
- * A new way to reach it is a line here, beside its file.
+ * To add a client, add its file and a line here.
  */
 export function connect(environment: Environment, { run, version, clock, mask, ownPlace, variables = {}, links = {} }: ConnectOptions) {
   const pace = callPace(clock);
@@ -41,12 +41,12 @@ export function connect(environment: Environment, { run, version, clock, mask, o
   const part = <Name extends EnvironmentPart>(name: Name): NonNullable<Environment[Name]> => {
     const settings = environment[name];
     if (settings) return settings;
-    throw new ExpectedError(`environment ${environment.name} has no ${name} part, and this needs it`);
+    throw new ExpectedError(`environment ${environment.name} has no ${name} section, which this needs`);
   };
   const closers: (() => Promise<unknown>)[] = [];
-  /** Of those that need others to clean up. */
+  /** For clients that need other clients to clean up. */
   const firstClosers: typeof closers = [];
-  /** Makes a client when it is first asked for; who asks later gets the same. */
+  /** Creates a client on first use; later callers get the same one. */
   const client = <T extends object>(make: () => Promise<T>, among = closers): (() => Promise<T>) =>
     once(async () => {
       const made = await make();
@@ -69,9 +69,9 @@ export function connect(environment: Environment, { run, version, clock, mask, o
   const patterns = client(async () => (await import('./patterns.ts')).openPatterns({ clock, note: notes.tell }));
   return {
     environment,
-    /** What takes the secrets of this platform out of all that is written down. */
+    /** Removes this platform's secrets from everything that is recorded. */
     mask,
-    /** Where the harness itself stands, when it is a pod. */
+    /** Where the harness itself runs, if it is a pod. */
     ownPlace,
     variables,
 
@@ -87,7 +87,7 @@ export function connect(environment: Environment, { run, version, clock, mask, o
     iam: client(async () => (await import('./iam.ts')).connectIam(part('aws'), hooks)),
     s3: client(async () => (await import('./s3.ts')).connectS3(part('aws'), hooks)),
     sts: client(async () => (await import('./sts.ts')).connectSts(part('aws'), hooks, variables)),
-    /** What is written in files to log in with, as far as it says when it ends. */
+    /** Credentials stored in files, if they state their expiry. */
     written: {
       kubernetes: async () => (await import('./written-credentials.ts')).kubeconfigCredential(part('kubernetes')),
       etcd: async () => (await import('./written-credentials.ts')).etcdCredential(part('etcd')),
@@ -111,9 +111,9 @@ export function connect(environment: Environment, { run, version, clock, mask, o
 
     /** How many requests were made so far, retries included, by AWS action: `DescribeInstances`. */
     calls: pace as CallCounts,
-    /** Tells, in a sentence for the journal, what is amiss between us and the platform, such as an API that throttles us. Replaces the listener before. */
+    /** Reports problems between us and the platform, such as throttling, as sentences for the journal. Replaces the previous listener. */
     onNote: notes.listen,
-    /** Tells of each call that changes something, once its outcome is known; first of those made so far. Replaces the listener before. */
+    /** Reports each mutating call once its outcome is known, starting with those made so far. Replaces the previous listener. */
     onChange: changes.listen,
     async close(): Promise<void> {
       for (const some of [firstClosers, closers]) await Promise.all(some.splice(0).map((close) => close()));
@@ -121,7 +121,7 @@ export function connect(environment: Environment, { run, version, clock, mask, o
   };
 }
 
-/** Sentences for the journal. There is one a while for each action that is throttled, not one for each request. */
+/** Notes for the journal. A throttled action gets one every so often, not one per request. */
 function notesFor(clock: Clock) {
   const toldAtMs = new Map<string, number>();
   let tell: (text: string) => void = () => {};
@@ -131,7 +131,7 @@ function notesFor(clock: Clock) {
       const nowMs = clock.now();
       if (nowMs - (toldAtMs.get(action) ?? -Infinity) < throttledEveryMs) return;
       toldAtMs.set(action, nowMs);
-      tell(`AWS throttles ${action} (${code}): asking less often, so changes are seen later`);
+      tell(`AWS is throttling ${action} (${code}): polling less often, so changes are seen later`);
     },
     listen(listener: (text: string) => void): void {
       tell = listener;
@@ -139,7 +139,7 @@ function notesFor(clock: Clock) {
   };
 }
 
-/** The API server of the cluster in which this process runs as a pod, by its service account. */
+/** The API server of the cluster in which this process runs as a pod, using its service account. */
 export async function connectInCluster(options: KubernetesOptions): Promise<KubernetesConnection> {
   return (await import('./kubernetes-connection.ts')).openInCluster(options);
 }

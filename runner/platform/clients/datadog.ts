@@ -68,7 +68,7 @@ export function connectDatadog(
     if (status === 400 || status === 404) throw new QueryRefused(`Datadog rejects ${about}: ${errorsSchema.safeParse(body).data?.errors.join('; ') ?? `HTTP ${status}; check datadog.url`}`);
     if (status !== 200) throw new Error(`HTTP ${status}`);
     const { data, error } = schema.safeParse(body);
-    if (error) throw new Error("the answer is not Datadog's", { cause: error });
+    if (error) throw new Error("the response is not from Datadog", { cause: error });
     return data;
   }
 
@@ -89,7 +89,7 @@ export function connectDatadog(
   };
 }
 
-/** Undefined for what is no JSON, such as a proxy's error page. */
+/** Undefined for anything that isn't JSON, such as a proxy's error page. */
 function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);

@@ -4,22 +4,22 @@ import type { ChangedService } from '../changes.ts';
 import type { AwsEnvironment } from './aws-link.ts';
 import { awsConfig, calling, hookInto, type AwsHooks } from './aws.ts';
 
-/** Smithy's numbers for what a member is. */
+/** Smithy's type codes for members. */
 export const text = 0;
 export const number = 1;
 export const anything = 15;
 export const texts = 64;
 export const textByKey = 128;
-/** With the trait of a member that is a part of the path. */
+/** A member that is part of the URL path. */
 export const inPath = [text, 1];
 
-/** What a message consists of, each with its schema. */
+/** A message's members, each with its schema. */
 type Members = Readonly<Record<string, unknown>>;
 
 export interface ServiceDescription {
-  /** As it is called in its addresses and in signatures. */
+  /** Its name in host names and signatures. */
   readonly name: ChangedService;
-  /** As the variables and files of AWS's own tools call it. */
+  /** Its name in AWS variables and config files. */
   readonly id: string;
   readonly namespace: string;
   readonly protocol?: CloudTrailClientConfig['protocol'];
@@ -29,9 +29,9 @@ export interface ServiceDescription {
 
 export interface DescribedService {
   /**
-   * A call, by what it takes and what it gives.
+   * Defines a call by its input and output.
    *
-   * @param http method and path, where each call has its own
+   * @param http method and path, if each call has its own
    */
   operation<Input extends object, Output extends object>(name: string, input: Members, output: Members, http?: readonly [method: string, path: string]): (input: Input, signal?: AbortSignal) => Promise<Output>;
   close(): void;
@@ -45,7 +45,7 @@ const endpointParameters = {
   UseDualStack: { type: 'builtInParams', name: 'useDualstackEndpoint' },
 } as const;
 
-/** Where a service is in a region, by `use_fips_endpoint` and `use_dualstack_endpoint`, as AWS's endpoint rules have it. */
+/** A service's host in a region, given `use_fips_endpoint` and `use_dualstack_endpoint`, following AWS's endpoint rules. */
 export function hostOf(service: string, region: string, { name, dnsSuffix, dualStackDnsSuffix }: Partition, { UseFIPS, UseDualStack }: { readonly UseFIPS?: boolean | undefined; readonly UseDualStack?: boolean | undefined }): string {
   // In GovCloud the ordinary hosts of these are their FIPS hosts.
   const isFipsAnyway = name === 'aws-us-gov' && (service === 'monitoring' || (['ssm', 'fis'].includes(service) && !UseDualStack));
@@ -55,8 +55,8 @@ export function hostOf(service: string, region: string, { name, dnsSuffix, dualS
 }
 
 /**
- * A service of which few calls are needed. Its own client would be one more package, of megabytes: so the client of CloudTrail is told its
- * address and how it speaks, as that of STS is for IAM. Loads the SDK.
+ * For a service of which we need only a few calls. Its own client would add megabytes of dependencies, so the CloudTrail client is given its address
+ * and protocol instead, as the STS client is for IAM. Loads the SDK.
  */
 export async function connectDescribed(aws: AwsEnvironment, hooks: AwsHooks, { name: service, id, namespace, protocol, settings, maxAttempts }: ServiceDescription): Promise<DescribedService> {
   const [{ CloudTrailClient }, { makeBuilder }, { getEndpointPlugin }, { partition }] = await Promise.all([

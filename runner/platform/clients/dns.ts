@@ -4,7 +4,7 @@ import { messageOf } from '../../core/index.ts';
 
 export interface DnsClient {
   /**
-   * The IPv4 addresses of a name, or those of IPv6 where it has no other, sorted; empty when it has none. Never from a cache of ours.
+   * A name's IPv4 addresses, or its IPv6 addresses if it has no others, sorted; empty if it has none. We never cache them.
    *
    * @throws when the name server doesn't answer, or the signal aborts
    */
@@ -12,21 +12,21 @@ export interface DnsClient {
 }
 
 /**
- * Datagrams get lost, so a name server that is silent for 500 ms is asked again, and then once more: each time it has twice as
- * long as before. All together that is less than requests have by default, so that those tell that it was the name server.
+ * Datagrams get lost, so a query that gets no answer in 500 ms is retried twice, doubling the timeout each time. The total is below the default
+ * request timeout, so that requests can report that DNS was the cause.
  */
 const patience = { timeout: 500, tries: 3 };
 
 /**
- * Asks the environment's name server, or those of the system when it names none. A name that no server knows is then
- * looked for in the system's own way too (`/etc/hosts` and the like).
+ * Queries the environment's name server, or the system's if it names none. In that case, a name that no server knows is also tried with the system
+ * resolver (`/etc/hosts` and the like).
  */
 export function connectDns(server: string | undefined): DnsClient {
   return {
     async addresses(name, signal) {
       signal?.throwIfAborted();
       if (isIP(name)) return [name];
-      // One resolver a question: cancelling one must not cancel the others.
+      // One resolver per query: cancelling one must not cancel the others.
       const resolver = new Resolver(patience);
       if (server !== undefined) resolver.setServers([server]);
       const cancel = (): void => resolver.cancel();
@@ -35,7 +35,7 @@ export function connectDns(server: string | undefined): DnsClient {
         return (await addressesAt(resolver, name)).sort();
       } catch (error) {
         signal?.throwIfAborted();
-        // Not after a timeout: the system's way would wait for the same servers, and hold a thread that files need.
+        // Not after a timeout: the system resolver would wait for the same servers, and block a thread needed for file I/O.
         if (server === undefined && (isNoAddress(error) || isNoServer(error))) return await systemAddresses(name);
         if (isNoAddress(error)) return [];
         throw new Error(`${name}: ${messageOf(error)}`, { cause: error });
@@ -50,7 +50,7 @@ async function addressesAt(resolver: Resolver, name: string): Promise<string[]> 
   try {
     return await resolver.resolve4(name);
   } catch (error) {
-    // The name is there, and has other records.
+    // The name exists, but has other records.
     if (codeOf(error) === 'ENODATA') return resolver.resolve6(name);
     throw error;
   }

@@ -1,7 +1,7 @@
 import type { EC2Client, ResourceType } from '@aws-sdk/client-ec2';
 
 export type Tags = Readonly<Record<string, string>>;
-/** By EC2's names of filters: values of one filter are alternatives, filters add up. */
+/** Keyed by EC2's filter names: the values of one filter are alternatives, and all filters must match. */
 export type FilterMap = Readonly<Record<string, readonly string[]>>;
 
 /** What the groups of EC2 calls have in common. */
@@ -9,9 +9,9 @@ export interface Ec2Connection {
   readonly sdk: typeof import('@aws-sdk/client-ec2');
   readonly client: EC2Client;
   /**
-   * Makes a call and names what went wrong.
+   * Makes a call and explains any failure.
    *
-   * @throws ExpectedError for what the user can fix; the signal's reason; other errors of the service as they come
+   * @throws ExpectedError for what the user can fix; the signal's reason; other errors of the service unchanged
    */
   call<T>(action: string, signal: AbortSignal | undefined, work: (options: { abortSignal?: AbortSignal }) => Promise<T>): Promise<T>;
 }
@@ -20,12 +20,12 @@ export interface Ec2Connection {
 const mostValues = 200;
 
 /**
- * All pages that a question gives, in as many calls as EC2 wants for its values.
+ * All pages of a query, split into as many calls as EC2's limit on filter values requires.
  *
  * @param ask gives the pages of one call
  */
 export async function* pagesOf<Page>(filters: FilterMap, ask: (input: ReturnType<typeof filtersOf>) => AsyncIterable<Page>): AsyncGenerator<Page, void> {
-  // Nothing matches one of no values, and on the wire it would be a filter without any.
+  // An empty list of values matches nothing, but would be sent as a filter without values.
   if (Object.values(filters).some(({ length }) => length === 0)) return;
   const all = Object.entries(filters).sort(([, a], [, b]) => b.length - a.length);
   const [[name, values] = ['', []], ...others] = all;
@@ -34,7 +34,7 @@ export async function* pagesOf<Page>(filters: FilterMap, ask: (input: ReturnType
   for (let from = 0; from < values.length; from += most) yield* ask(filtersOf({ ...filters, [name]: values.slice(from, from + most) }));
 }
 
-/** Each thing once: where a question took several calls, what matches several of its values comes several times. */
+/** Removes duplicates: if a query took several calls, a resource that matches several values comes back several times. */
 export function onceEach<T extends { readonly id: string }>(found: readonly T[]): T[] {
   return [...new Map(found.map((one) => [one.id, one])).values()];
 }

@@ -8,11 +8,11 @@ export interface Launch {
   readonly subnet: string | undefined;
 }
 
-/** What a dry run can name, as far as it is there. */
+/** The resources that a dry run can name, if they exist. */
 export interface Examples {
   readonly instances: readonly Instance[];
   readonly launches?: readonly Launch[];
-  /** Of the instances' subnets, where there are any. */
+  /** The ACLs of the instances' subnets, if any. */
   readonly acls?: readonly NetworkAcl[];
   readonly template?: LaunchTemplate;
   /** Whether their volumes are tagged as well. */
@@ -21,21 +21,21 @@ export interface Examples {
 
 type Sdk = Ec2Connection['sdk'];
 /**
- * The calls to ask about, each with something that exists; none where there is nothing. Each changes as little as it can:
- * there are services that carry out what they are only asked about.
+ * The dry runs for an action, each naming an existing resource; none if there is no such resource. Each would change as little as possible, because
+ * some services carry out dry runs for real.
  */
 type Question = (sdk: Sdk, examples: Examples) => readonly object[];
 type Marked = 'instance' | 'launch-template' | 'network-acl' | 'security-group';
 
 const DryRun = true;
 const mark = [{ Key: 'firedrill:run', Value: 'doctor' }];
-/** A fault marks what it makes at once, and may not be allowed to make anything else. */
+/** A fault tags what it creates in the same call, and may not be allowed to create anything untagged. */
 const markedAs = (ResourceType: Marked) => ({ TagSpecifications: [{ ResourceType, Tags: mark }] });
-/** The name of what a dry run would make. */
+/** The name of what a dry run would create. */
 const made = 'firedrill-doctor';
-/** Denies what the rule behind it, which every ACL ends in, denies anyway. */
+/** Denies only what the final rule of every ACL denies anyway. */
 const nothingMore = { Protocol: '-1', CidrBlock: '0.0.0.0/0', Egress: false, RuleNumber: 32_766, RuleAction: 'deny' } as const;
-/** Of the range for documentation: no group lets anything out to it by a rule of its own. */
+/** In the documentation range: no group has an egress rule for it. */
 const nobody = [{ IpProtocol: '-1', IpRanges: [{ CidrIp: '192.0.2.1/32' }] }];
 
 const questions: Readonly<Record<string, Question>> = {
@@ -45,7 +45,7 @@ const questions: Readonly<Record<string, Question>> = {
 
   RunInstances: (sdk, { instances: [instance], template }) =>
     about(instance && template, ({ LaunchTemplateId }) => new sdk.RunInstancesCommand({ DryRun, MinCount: 1, MaxCount: 1, SubnetId: instance!.SubnetId, LaunchTemplate: { LaunchTemplateId } })),
-  // Of IAM; EC2 asks for it where a launch has an instance profile.
+  // An IAM action; EC2 requires it if a launch has an instance profile.
   PassRole: (sdk, { instances, template, launches }) =>
     launches?.map(({ template: { id: LaunchTemplateId, version: Version }, subnet: SubnetId }) => new sdk.RunInstancesCommand({ DryRun, MinCount: 1, MaxCount: 1, SubnetId, LaunchTemplate: { LaunchTemplateId, Version } })) ??
     instances.flatMap(({ IamInstanceProfile, ImageId, InstanceType, SubnetId }) =>
@@ -90,8 +90,7 @@ const questions: Readonly<Record<string, Question>> = {
 };
 
 /**
- * The questions about a call. One that looks, or that names instances and nothing else (`StopInstances`), is its own question:
- * it needs no entry above.
+ * The dry runs for an action. A read-only call, or one that names only instances (`StopInstances`), needs no entry above.
  */
 export function questionsAbout(action: string, sdk: Sdk, examples: Examples): readonly object[] {
   const own = questions[action];
@@ -102,7 +101,7 @@ export function questionsAbout(action: string, sdk: Sdk, examples: Examples): re
   return action.endsWith('Instances') ? aboutAll(examples.instances, (InstanceIds) => new Command({ DryRun, InstanceIds })) : [];
 }
 
-/** By which a fault makes what it later changes and deletes. */
+/** The call with which a fault creates the resource that it later changes or deletes. */
 const makers: Readonly<Record<string, string>> = {
   CreateNetworkAclEntry: 'CreateNetworkAcl',
   DeleteNetworkAcl: 'CreateNetworkAcl',
@@ -112,8 +111,8 @@ const makers: Readonly<Record<string, string>> = {
 };
 
 /**
- * For an action that is only ever done to what a fault has made: the question whether such a thing may be made without our marks. Where
- * it may not, rights hold for what is marked, and there is nothing marked to ask about.
+ * For an action that only ever applies to what a fault created: a dry run of creating such a resource without our tags. If that is denied, the
+ * permissions are limited to tagged resources, and there is none to test against.
  */
 export function unmarkedQuestion(action: string, sdk: Sdk, examples: Examples): object | undefined {
   const maker = makers[action];
@@ -126,7 +125,7 @@ function about<T>(thing: T | undefined, question: (thing: T) => object): readonl
   return thing === undefined ? [] : [question(thing)];
 }
 
-/** One call about all of them. */
+/** One call for all of them. */
 function aboutAll(instances: readonly Instance[], question: (ids: string[]) => object): readonly object[] {
   return instances.length === 0 ? [] : [question(instances.map(({ InstanceId }) => InstanceId!))];
 }
@@ -135,7 +134,7 @@ function aboutTagged({ instances, tagsVolumes = false }: Examples, question: (id
   return [...aboutAll(instances, question), ...(tagsVolumes ? aboutVolumes(instances, (volume) => question([volume])) : [])];
 }
 
-/** A call for each data volume, as rights may differ between them; for the root volume of an instance that has no other. */
+/** One call per data volume, since permissions may differ between them; for the root volume if an instance has no other. */
 function aboutVolumes(instances: readonly Instance[], question: (volume: string, instance: string, mapping: InstanceBlockDeviceMapping) => object): readonly object[] {
   return instances.flatMap(({ InstanceId, RootDeviceName, BlockDeviceMappings = [] }) => {
     const all = BlockDeviceMappings.filter(({ Ebs }) => Ebs?.VolumeId);
@@ -148,17 +147,17 @@ function groupOf(instance: Instance | undefined): string | undefined {
   return instance?.SecurityGroups?.[0]?.GroupId;
 }
 
-/** The questions that set what is so already: carried out, they change nothing. */
+/** The dry runs that set what is already set: even if carried out, they change nothing. */
 export const changesNothing: readonly string[] = ['DeleteTags', 'ModifyInstanceAttribute', 'ModifyNetworkInterfaceAttribute', 'ReplaceNetworkAclAssociation', 'RevokeSecurityGroupEgress', 'StartInstances'];
-/** When to ask about a call, from 0: the more it would do if it were carried out, the later, when all before were only answered. */
+/** The order of dry runs, from 0: the more a call would do if it were carried out, the later it comes, once the earlier ones have proved to be real dry runs. */
 export function turnOf(action: string): number {
   if (isLook(action)) return 0;
   if (changesNothing.includes(action)) return 1;
-  // What is made can be taken back, see below; nothing else can, or not at once.
+  // A created resource can be deleted again, see below; nothing else can be reverted, or not quickly.
   return action.startsWith('Create') ? 2 : 3;
 }
 
-/** The call that takes back what one has done that should only have been asked about; undefined where there is none. */
+/** The call that reverts a dry run that was carried out for real; undefined if there is none. */
 export function takeBack(sdk: Sdk, command: object, done: object): object | undefined {
   if (command instanceof sdk.CreateTagsCommand) return new sdk.DeleteTagsCommand({ Resources: command.input.Resources, Tags: command.input.Tags });
   if (command instanceof sdk.CreateNetworkAclEntryCommand) {

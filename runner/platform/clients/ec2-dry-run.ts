@@ -5,14 +5,14 @@ import { pagesOf, type Ec2Connection, type FilterMap } from './ec2-connection.ts
 import { changesNothing, questionsAbout, takeBack, unmarkedQuestion, type Examples, type Launch } from './ec2-dry-run-questions.ts';
 
 /**
- * What a dry run told: EC2 checks rights before anything else, but can't be asked about every action. `ignored`: there are services
- * that look though they are only asked whether one may. They may change things likewise, and must not be asked about that.
+ * The result of a dry run: EC2 checks permissions first, but not every action can be tested. `ignored`: the service carried out a read-only dry run.
+ * It may do the same with mutating ones, so those must not be sent.
  */
 export type DryRun = 'allowed' | 'denied' | 'unknown' | 'ignored' | LacksAnother;
 
-/** The call itself may be made, but not what is part of it, such as marking what it creates. */
+/** The call itself is allowed, but something it involves is not, such as tagging what it creates. */
 export interface LacksAnother {
-  /** Such as `ec2:CreateTags`; of `iam:PassRole` with the role. */
+  /** Such as `ec2:CreateTags`; for `iam:PassRole`, with the role. */
   readonly lacks: string;
 }
 
@@ -21,40 +21,40 @@ export interface Ec2DryRun {
    * Whether these credentials may make this call, asked as a dry run: nothing is touched.
    *
    * @param action such as `TerminateInstances`
-   * @param examples what exists and the call can name
-   * @throws DryRunIgnored when the call was carried out, and was no look
+   * @param examples existing resources that the call can name
+   * @throws DryRunIgnored when the call was carried out, and wasn't read-only
    */
   mayWe(action: string, examples: Examples, signal?: AbortSignal): Promise<DryRun>;
 
   /**
-   * Looks for what a dry run of these actions has to name: a dry run about nothing tells nothing.
+   * Finds resources for the dry runs of these actions to name: a dry run without one proves nothing.
    *
    * @param actions without their service
-   * @param targets ids of the instances that it is about, since rights may depend on tags, and what groups without any launch; of
-   *   instances any that runs when there are none
+   * @param targets the ids of the instances concerned, since permissions may depend on tags, and the launches of groups that have none; without ids,
+   * any running instance is used
    */
   examples(actions: readonly string[], targets: readonly (string | Launch)[], signal?: AbortSignal): Promise<Examples>;
 }
 
 export function dryRunCalls({ sdk, client, call }: Ec2Connection): Ec2DryRun {
-  /** Says what became of what was done. */
+  /** Reverts what was done, and says how that went. */
   const clean = async (action: string, command: Command, done: object): Promise<string> => {
     if (changesNothing.includes(action)) return 'it changed nothing';
     const { DryRun: _asked, ...about } = command.input;
     const back = takeBack(sdk, command, done);
-    if (!back) return `that can't be taken back; look at ${brief(about)}`;
+    if (!back) return `that can't be reverted; look at ${brief(about)}`;
     try {
       await client.send(back as never);
-      return 'what it did is taken back';
+      return 'the change was reverted';
     } catch (error) {
-      return `what it did could not be taken back (${messageOf(error)}); look at ${brief({ ...about, ...done, $metadata: undefined })}`;
+      return `the change could not be reverted (${messageOf(error)}); look at ${brief({ ...about, ...done, $metadata: undefined })}`;
     }
   };
   const ask = async (action: string, command: Command, signal: AbortSignal | undefined): Promise<DryRun> => {
     try {
       const done = await client.send(command as never, signal ? { abortSignal: signal } : {});
       if (isLook(action)) return 'ignored';
-      throw new DryRunIgnored(`AWS carried out ${action}, though it was only asked whether that is allowed (DryRun): ${await clean(action, command, done)}; nothing more is asked of this endpoint`, exitCodes.refused);
+      throw new DryRunIgnored(`AWS carried out ${action}, although it was only a dry run (DryRun): ${await clean(action, command, done)}; no more requests are sent to this endpoint`, exitCodes.refused);
     } catch (error) {
       if (error instanceof DryRunIgnored) throw error;
       signal?.throwIfAborted();
@@ -64,7 +64,7 @@ export function dryRunCalls({ sdk, client, call }: Ec2Connection): Ec2DryRun {
         const lacks = missingRight(error);
         return lacks === undefined || lacks.endsWith(`:${action}`) ? 'denied' : { lacks };
       }
-      // It got as far as what it is about, which some calls look at first.
+      // It failed on the resource, which some calls check before permissions.
       if (/^(Invalid|Incorrect|Missing|Unsupported|VolumeInUse)/.test(code)) return 'unknown';
       throw error;
     }
@@ -92,7 +92,7 @@ export function dryRunCalls({ sdk, client, call }: Ec2Connection): Ec2DryRun {
       const [instances = [], acls = [], templates = []] = await Promise.all([
         look('DescribeInstances', async (options) => {
           const found: Instance[] = [];
-          // By a filter: one of them may be gone meanwhile.
+          // Use a filter, since one of them may be gone by now.
           const filters: FilterMap = targets.length > 0 ? { 'instance-id': targets } : { 'instance-state-name': ['running'] };
           const pages = pagesOf(filters, async function* (input) {
             yield await client.send(new sdk.DescribeInstancesCommand(input), options);
@@ -111,7 +111,7 @@ export function dryRunCalls({ sdk, client, call }: Ec2Connection): Ec2DryRun {
       const theirs = acls.filter(({ Associations = [] }) => Associations.some(({ SubnetId }) => subnets.has(SubnetId)));
       return { instances, ...(launches.length > 0 && { launches }), acls: theirs.length > 0 ? theirs : acls, ...(template && { template }), ...(actions.includes('DetachVolume') && { tagsVolumes: true }) };
 
-      /** Where the looking itself is denied there is none to be had. */
+      /** Undefined if the lookup itself is denied. */
       async function look<T>(action: string, work: (options: { abortSignal?: AbortSignal }) => Promise<T | undefined>): Promise<T | undefined> {
         try {
           return await call(action, signal, work);
@@ -136,7 +136,7 @@ function brief(things: object): string {
   return JSON.stringify(things).slice(0, 200);
 }
 
-/** One that has a volume, before others. */
+/** Prefers one that has a volume. */
 function fullest(instances: readonly Instance[]): readonly Instance[] {
   const found = instances.find(({ BlockDeviceMappings = [] }) => BlockDeviceMappings.length > 0) ?? instances[0];
   return found ? [found] : [];

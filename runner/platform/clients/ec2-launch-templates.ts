@@ -6,7 +6,7 @@ export interface LaunchTemplate {
   readonly tags: Tags;
 }
 
-/** What a launch needs at the least. */
+/** The minimum that a launch needs. */
 export interface LaunchBasics {
   readonly image: string | undefined;
   readonly instanceType: string | undefined;
@@ -23,12 +23,12 @@ export interface Ec2LaunchTemplates {
 }
 
 const pageSize = 200;
-/** US dollars an hour: more than the least that is taken for a price (0.001), and less than any `large` machine costs. */
+/** US dollars an hour: above the lowest accepted price (0.001), and below the cost of any `large` machine. */
 const hopelessPrice = '0.002';
-/** The only kinds with small machines that have no `large` one. */
+/** The only families that have small sizes but no `large`. */
 const withoutLarge: Readonly<Record<string, string>> = { 't1.micro': 'm1.large', 'c1.medium': 'c1.xlarge' };
 
-/** The same kind of machine, which the same image runs on, but none that such a bid could win. */
+/** A type of the same family, so that the same image runs on it, but too expensive for that bid. */
 function dearEnough(type = 'm5.large'): string {
   return withoutLarge[type] ?? type.replace(/\.(nano|micro|small|medium)$/, '.large');
 }
@@ -55,7 +55,7 @@ export function launchTemplateCalls({ sdk, client, call }: Ec2Connection): Ec2La
       call('CreateLaunchTemplate', signal, async (options) => {
         const command = new sdk.CreateLaunchTemplateCommand({
           LaunchTemplateName: name,
-          VersionDescription: 'made by firedrill: every launch fails',
+          VersionDescription: 'created by firedrill: every launch fails',
           LaunchTemplateData: {
             ...(basics.image === undefined ? {} : { ImageId: basics.image }),
             InstanceType: dearEnough(basics.instanceType) as never,

@@ -1,15 +1,15 @@
 import { pagesOf, tagList, type Ec2Connection, type Tags } from './ec2-connection.ts';
 
-/** Anything of EC2 that carries a tag that was asked for. */
+/** Any EC2 resource that carries one of the requested tags. */
 export interface TaggedThing {
   readonly id: string;
   /** As EC2 calls it: `network-acl`. */
   readonly type: string;
-  /** Those of its tags that were asked for. */
+  /** Only the requested tags. */
   readonly tags: Tags;
 }
 
-/** From being terminated; from being stopped, and then from being terminated as well. */
+/** Termination protection, and stop protection, which also prevents termination. */
 export type Protection = 'disableApiTermination' | 'disableApiStop';
 
 /** A call that names instances and nothing else. */
@@ -19,16 +19,16 @@ export type InstancesCall = (ids: readonly string[], options?: { signal?: AbortS
 export interface Ec2Machines {
   readonly stop: InstancesCall;
   readonly start: InstancesCall;
-  /** The system starts again, and EC2 calls the instance running all the while. */
+  /** The system restarts, while EC2 keeps reporting the instance as running. */
   readonly reboot: InstancesCall;
   /** Whether it is protected by that attribute. */
   isProtected(instance: string, by: Protection, signal?: AbortSignal): Promise<boolean>;
   /** With force: the volume is taken from a running system, which may lose what it had not written. */
   forceDetach(volume: string, from: string, signal?: AbortSignal): Promise<void>;
   attach(volume: string, to: { instance: string; device: string; card?: number | undefined }, signal?: AbortSignal): Promise<void>;
-  /** Has the volume at that device go with its instance. */
+  /** Makes the volume at that device get deleted with its instance. */
   setDeleteOnTermination(instance: string, device: string, signal?: AbortSignal): Promise<void>;
-  /** Whatever carries such tags; of the dead as well, for as long as EC2 remembers them. */
+  /** Everything that carries such tags, including deleted resources for as long as EC2 remembers them. */
   tagged(keys: readonly string[], signal?: AbortSignal): Promise<TaggedThing[]>;
   tag(ids: readonly string[], tags: Tags, signal?: AbortSignal): Promise<void>;
   /** Removes tags, each only where it has this value. */

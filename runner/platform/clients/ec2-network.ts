@@ -7,9 +7,9 @@ export interface Subnet {
   readonly id: string;
   readonly zone: string;
   readonly vpc: string;
-  /** Its address ranges, of IPv4 and IPv6: some subnets have but one of them. */
+  /** Its IPv4 and IPv6 ranges: some subnets have only one kind. */
   readonly cidrs: readonly string[];
-  /** How many addresses of IPv4 nobody has; left out by those that don't tell. */
+  /** The number of free IPv4 addresses; omitted if not reported. */
   readonly freeAddresses?: number;
 }
 
@@ -17,9 +17,9 @@ export interface NetworkAcl {
   readonly id: string;
   readonly vpc: string;
   readonly tags: Tags;
-  /** Without the last ones, which every ACL has and which deny. */
+  /** Without the final deny rules that every ACL has. */
   readonly rules: readonly AclRule[];
-  /** Whether its VPC has IPv6: it ends with a rule about that as well. */
+  /** Whether its VPC has IPv6, in which case it also ends with an IPv6 rule. */
   readonly hasIpv6: boolean;
   readonly associations: readonly { readonly id: string; readonly subnet: string }[];
 }
@@ -37,13 +37,13 @@ export interface NetworkInterface {
   readonly vpc: string;
   /** The ids of its security groups, sorted. */
   readonly groups: readonly string[];
-  /** Whose it is, in AWS's words, where a service made it: `ELB app/front/…`, `Interface for NAT Gateway nat-…`. Left out by those that don't tell. */
+  /** Its owner in AWS's words, if a service created it: `ELB app/front/…`, `Interface for NAT Gateway nat-…`. Omitted if not reported. */
   readonly description?: string;
 }
 
 /** The calls on networks. All throw as {@link Ec2Connection.call} does. */
 export interface Ec2Network {
-  /** The region that its zones say they are in, as the endpoint itself tells; several, or none, only when something is wrong. */
+  /** The region that the endpoint reports for its zones; several, or none, only if something is wrong. */
   regions(signal?: AbortSignal): Promise<string[]>;
   /** The ids of zones by their names: `euw1-az3` is the same place in every account, `eu-west-1a` is not. */
   zoneIds(signal?: AbortSignal): Promise<Readonly<Record<string, string>>>;
@@ -59,7 +59,7 @@ export interface Ec2Network {
   deleteNetworkAcl(acl: string, signal?: AbortSignal): Promise<void>;
   securityGroups(filters: FilterMap, signal?: AbortSignal): Promise<SecurityGroup[]>;
   createSecurityGroup(group: { name: string; description: string; vpc: string; tags: Tags }, signal?: AbortSignal): Promise<string>;
-  /** Removes the rules that every new group has: all may go out, and by IPv6 as well where the VPC has it. */
+  /** Removes the rules that every new group has: allow all egress, over IPv6 too if the VPC has it. */
   revokeDefaultEgress(group: string, signal?: AbortSignal): Promise<void>;
   deleteSecurityGroup(group: string, signal?: AbortSignal): Promise<void>;
   /** @param withManaged also those that AWS manages and may hide, such as the nodes of EKS Auto Mode */
@@ -67,9 +67,9 @@ export interface Ec2Network {
   setInterfaceGroups(networkInterface: string, groups: readonly string[], signal?: AbortSignal): Promise<void>;
 }
 
-/** How many things one page holds at most. */
+/** The maximum page size. */
 const pageSize = 1000;
-/** The rule at the end of every ACL. That of IPv6 comes behind it. */
+/** The rule at the end of every ACL. The IPv6 one comes after it. */
 const lastRule = 32767;
 
 export function networkCalls({ sdk, client, call }: Ec2Connection): Ec2Network {
@@ -87,7 +87,7 @@ export function networkCalls({ sdk, client, call }: Ec2Connection): Ec2Network {
     balancerAddresses: (balancer, signal) =>
       call('DescribeNetworkInterfaces', signal, async (options) => {
         const found: { zone: string; address: string }[] = [];
-        // No call on load balancers tells them; their interfaces say in words whose they are.
+        // No load balancer call returns them, but their interfaces' descriptions name the owner.
         const filters = { description: [`ELB ${balancer.split(':loadbalancer/')[1] ?? balancer}`] };
         for await (const page of pagesOf(filters, (input) => sdk.paginateDescribeNetworkInterfaces({ client, pageSize }, input, options))) {
           for (const { AvailabilityZone: zone = '', PrivateIpAddresses = [], Ipv6Addresses = [] } of page.NetworkInterfaces ?? []) {
@@ -104,7 +104,7 @@ export function networkCalls({ sdk, client, call }: Ec2Connection): Ec2Network {
           for (const { SubnetId = '', AvailabilityZone = '', VpcId = '', CidrBlock, AvailableIpAddressCount, Ipv6CidrBlockAssociationSet = [] } of page.Subnets ?? []) {
             const ipv6 = Ipv6CidrBlockAssociationSet.filter(({ Ipv6CidrBlockState }) => Ipv6CidrBlockState?.State !== 'disassociated');
             const cidrs = [CidrBlock, ...ipv6.map(({ Ipv6CidrBlock }) => Ipv6CidrBlock)].flatMap((cidr) => cidr || []);
-            // One of IPv6 alone has none of these, and needs none.
+            // An IPv6-only subnet has no IPv4 addresses, and needs none.
             found.push({ id: SubnetId, zone: AvailabilityZone, vpc: VpcId, cidrs, ...(CidrBlock && AvailableIpAddressCount !== undefined ? { freeAddresses: AvailableIpAddressCount } : {}) });
           }
         }

@@ -5,14 +5,14 @@ import { onceEach, pagesOf, type Ec2Connection, type FilterMap } from './ec2-con
 export interface GroupRules {
   readonly id: string;
   readonly name: string;
-  /** Each in one line, the same for the same rule: `in tcp 5432 from 10.0.0.0/16`. */
+  /** Each as one line, in canonical form: `in tcp 5432 from 10.0.0.0/16`. */
   readonly rules: readonly string[];
 }
 
 export interface RouteTable {
   readonly id: string;
   readonly vpc: string;
-  /** It counts for all subnets that have none of their own. */
+  /** It applies to all subnets that have none of their own. */
   readonly isMain: boolean;
   readonly subnets: readonly string[];
   /** Where packets go, by their destination. */
@@ -60,7 +60,7 @@ export function policyCalls({ sdk, client, call }: Ec2Connection): Ec2Policies {
   };
 }
 
-/** EC2 puts rules that differ only in their peers into one: apart they can be compared. */
+/** EC2 merges rules that differ only in their peers; splitting them makes them comparable. */
 function textsOf({ IpProtocol = '-1', FromPort, ToPort, IpRanges = [], Ipv6Ranges = [], UserIdGroupPairs = [], PrefixListIds = [] }: IpPermission, way: 'in' | 'out', side: 'from' | 'to'): string[] {
   const peers = [...IpRanges.map(({ CidrIp }) => CidrIp), ...Ipv6Ranges.map(({ CidrIpv6 }) => CidrIpv6), ...UserIdGroupPairs.map(({ GroupId }) => GroupId), ...PrefixListIds.map(({ PrefixListId }) => PrefixListId)];
   const ports = FromPort === undefined || FromPort === -1 ? '' : ` ${FromPort === ToPort ? FromPort : `${FromPort}-${ToPort}`}`;
@@ -70,7 +70,7 @@ function textsOf({ IpProtocol = '-1', FromPort, ToPort, IpRanges = [], Ipv6Range
 const destinationOf = ({ DestinationCidrBlock, DestinationIpv6CidrBlock, DestinationPrefixListId }: Route): string =>
   DestinationCidrBlock ?? DestinationIpv6CidrBlock ?? DestinationPrefixListId ?? '';
 
-/** A route that leads nowhere any more is told of as `blackhole`. */
+/** A route whose target is gone is reported as `blackhole`. */
 function targetOf({ State, DestinationCidrBlock: _4, DestinationIpv6CidrBlock: _6, DestinationPrefixListId: _list, Origin: _origin, InstanceOwnerId: _owner, ...target }: Route): string {
   const [id = ''] = [target.InstanceId, ...Object.values(target)].filter((one) => one !== undefined);
   return State === 'blackhole' ? `${id} (blackhole)` : id;

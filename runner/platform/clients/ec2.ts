@@ -14,13 +14,13 @@ import { policyCalls, type Ec2Policies } from './ec2-policies.ts';
 export type Ec2Instance = Omit<Instance, 'roles' | 'group'>;
 
 export interface Ec2Client extends Ec2Network, Ec2Policies, Ec2Machines, Ec2LaunchTemplates, Ec2DryRun {
-  /** Every instance that EC2 still tells of, or only those of these ids (ids that EC2 has forgotten are left out). */
+  /** Every instance that EC2 still reports, or only those of these ids (ids that EC2 has forgotten are left out). */
   instances(options?: { ids?: readonly string[]; signal?: AbortSignal }): Promise<Ec2Instance[]>;
   volumes(options?: { ids?: readonly string[]; signal?: AbortSignal }): Promise<Volume[]>;
   /**
    * TerminateInstances: as a crash, or after the operating system has shut down.
    *
-   * @returns the ids of those that had ended before, or were about to
+   * @returns the ids of those that were already terminated or shutting down
    */
   terminate(ids: readonly string[], options?: { shutdown?: boolean; signal?: AbortSignal }): Promise<readonly string[]>;
   close(): void;
@@ -73,7 +73,7 @@ export async function connectEc2(aws: AwsEnvironment, hooks: AwsHooks): Promise<
       if (ids.length === 0) return [];
       const command = new sdk.TerminateInstancesCommand({ InstanceIds: [...ids], ...(shutdown ? {} : { SkipOsShutdown: true }) });
       const { TerminatingInstances = [], $metadata } = await calling(aws, 'TerminateInstances', signal, client.send(command, { abortSignal: signal }));
-      // Where the call was tried again, they may be ending since its first attempt.
+      // If the call was retried, the first attempt may already have started the termination.
       if ($metadata.attempts !== 1) return [];
       return TerminatingInstances.flatMap(({ InstanceId, PreviousState }) => (InstanceId && ['shutting-down', 'terminated'].includes(PreviousState?.Name ?? '') ? [InstanceId] : []));
     },
@@ -84,7 +84,7 @@ export async function connectEc2(aws: AwsEnvironment, hooks: AwsHooks): Promise<
 function toInstance(instance: SdkInstance): Ec2Instance {
   const id = instance.InstanceId ?? '';
   const tags = tagsOf(instance.Tags);
-  // Secondary addresses of IPv4 are those of pods where Kubernetes runs on the machine: a member there is not the machine.
+  // On a Kubernetes node, secondary IPv4 addresses belong to pods: a member at one of them is not the machine.
   const ofInterfaces = (instance.NetworkInterfaces ?? []).flatMap(({ PrivateIpAddresses = [], Ipv6Addresses = [] }) => [
     ...PrivateIpAddresses.filter(({ Primary }) => Primary).map(({ PrivateIpAddress }) => PrivateIpAddress),
     ...Ipv6Addresses.map(({ Ipv6Address }) => Ipv6Address),

@@ -5,7 +5,7 @@ export function hostOf({ hostname }: URL): string {
   return hostname.replace(/^\[|\]$/g, '');
 }
 
-/** Under which hosts a member is known: those that it gives to clients, and that of the endpoint at which it answered. */
+/** The hosts that a member is known by: those it advertises to clients, and the endpoint at which it answered. */
 export function hostsOf({ clientUrls, endpoint }: Pick<EtcdMember, 'clientUrls' | 'endpoint'>): string[] {
   return [...clientUrls.flatMap((text) => URL.parse(text) ?? []).map(hostOf), ...(endpoint === undefined ? [] : [endpoint])];
 }
@@ -15,7 +15,7 @@ export function isAmong(hosts: readonly string[], { address, addresses = [] }: P
   return [...(address === undefined ? [] : [address]), ...addresses].some((one) => hosts.includes(asHost(one)));
 }
 
-/** An address as {@link hostOf} has it: those of IPv6 can be written in several ways. */
+/** Normalizes an address like {@link hostOf}: IPv6 addresses can be written in several ways. */
 function asHost(address: string): string {
   const url = address.includes(':') ? URL.parse(`http://[${address}]`) : null;
   return url ? hostOf(url) : address;

@@ -9,27 +9,26 @@ import { seenOn, type SeenCertificate } from './seen-certificate.ts';
 const deadlineMs = 3_000;
 
 /**
- * The certificates of etcd's members, and the one that we show them. None without TLS. A member that is silent shows none: that it is,
- * its status tells.
+ * The certificates of etcd's members, and our client certificate. None without TLS. A silent member is skipped: its status shows that it is down.
  *
- * @throws ExpectedError when none of them shows any
+ * @throws ExpectedError when none of them presents one
  */
 export async function etcdCertificates(etcd: NonNullable<Environment['etcd']>, { dns, clock }: { readonly dns: DnsClient; readonly clock: Clock }, signal?: AbortSignal): Promise<SeenCertificate[]> {
   const endpoints = etcd.endpoints.map((text) => new URL(text)).filter(({ protocol }) => protocol === 'https:');
   if (endpoints.length === 0) return [];
-  // With them comes all that talks to etcd: only who asks for certificates waits for that.
+  // These pull in the whole etcd client, so load them only when certificates are needed.
   const [{ readTls }, { nameOf }] = await Promise.all([import('./etcd-connection.ts'), import('./grpc-session.ts')]);
   const tls = await readTls(etcd);
   const answers = await Promise.allSettled(endpoints.map((endpoint) => withDeadline(clock, deadlineMs, 'etcd', (late) => shownAt(endpoint, { servername: nameOf(endpoint), tls, dns, late }), signal)));
   signal?.throwIfAborted();
   const seen = answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []));
   const failed = answers.find((answer) => answer.status === 'rejected');
-  if (seen.length === 0 && failed) throw new ExpectedError(`no member of etcd shows its certificate: ${messageOf(failed.reason)}`, undefined, { cause: failed.reason });
+  if (seen.length === 0 && failed) throw new ExpectedError(`no etcd member presented a certificate: ${messageOf(failed.reason)}`, undefined, { cause: failed.reason });
   const ours = seen.find(({ of }) => of === 'etcd-client');
   return [...seen.filter(({ of }) => of === 'etcd'), ...(ours ? [ours] : [])];
 }
 
-/** Nobody verifies it, as one that has expired must be seen as well; and nothing is sent. */
+/** Doesn't verify it, since an expired certificate must be seen too; nothing is sent. */
 async function shownAt(endpoint: URL, { servername, tls, dns, late }: { readonly servername: string | undefined; readonly tls: TlsFiles | undefined; readonly dns: DnsClient; readonly late: AbortSignal }): Promise<SeenCertificate[]> {
   const [address] = await dns.addresses(hostOf(endpoint), late);
   if (address === undefined) throw new ExpectedError(`${endpoint.hostname} has no address`);

@@ -13,21 +13,21 @@ import { whyTlsFails, whyUnusable } from './tls-failure.ts';
 type EtcdEnvironment = NonNullable<Environment['etcd']>;
 
 /**
- * One address of one member. It never dials elsewhere and never tries again. All throw EtcdFailure, also where a member of another
- * cluster answers: one that has lost its data may come back as a cluster of its own, with the same address and member id.
+ * One address of one member. It never dials elsewhere and never retries. All methods throw EtcdFailure, including when a member of another cluster
+ * answers: one that lost its data may come back as a separate cluster, with the same address and member id.
  *
- * What is asked all the time, writes and status, goes over a bare HTTP/2 session, at half of the library's cost; the
- * library is for the rest, on a connection of its own that is dialled when it is first needed.
+ * The frequent calls, writes and status, use a bare HTTP/2 session, at half the library's cost. The library handles the rest, on its own connection,
+ * dialled on first use.
  */
 export interface EtcdConnection {
-  /** Resolves when the member says anything at all, were it that it wants a token: those are given by a quorum only. */
+  /** Resolves when the member responds at all, even just to demand a token: issuing one needs a quorum. */
   greet(timeoutMs: number): Promise<void>;
   status(timeoutMs: number): Promise<EtcdSelf>;
   put(key: Buffer, value: Buffer, timeoutMs: number): Promise<void>;
   ask<T>(timeoutMs: number, call: EtcdCall<T>): Promise<T>;
   /** Whether it is known to be broken. */
   isLost(): boolean;
-  /** Calls under way still get their answers. */
+  /** Calls in flight still get their answers. */
   close(): void;
 }
 
@@ -50,7 +50,7 @@ export async function etcdDialler(etcd: EtcdEnvironment, { clock, userAgent, mas
   };
   const [libraryAt] = await Promise.all([loadLibrary(), readFiles()]);
   const login: Login = {};
-  /** Members that have answered before: they speak as their endpoint says. */
+  /** Members that have answered before, and so use the protocol that their endpoint says. */
   const greeted = new Set<string>();
   return async (endpoint, address) => {
     const tls = await readFiles();
@@ -67,11 +67,11 @@ export async function etcdDialler(etcd: EtcdEnvironment, { clock, userAgent, mas
       const mayBeTls = failure instanceof TlsFailure || (failure.kind === 'lost' && !greeted.has(endpoint.host));
       if (!mayBeTls) return failure;
       const dial = { host: address, port: portOf(endpoint), servername: nameOf(endpoint), ALPNProtocols: ['h2'], ...tls, isPlain };
-      const ends = { server: 'the member', ca: etcd.tls?.ca ?? "Node's authorities", cert: etcd.tls?.cert ?? 'etcd.tls.cert and key' };
+      const ends = { server: 'the member', ca: etcd.tls?.ca ?? "Node's CAs", cert: etcd.tls?.cert ?? 'etcd.tls.cert and key' };
       const why = await withDeadline(clock, lookTimeoutMs, 'TLS', (late) => whyTlsFails(dial, ends, clock.wall(), late)).catch(() => undefined);
       return why === undefined ? failure : new TlsFailure(`TLS: ${why}`, { cause: failure });
     };
-    /** A process belongs to one cluster for as long as it runs: told once, it is known for this connection. */
+    /** A process belongs to one cluster for its whole life, so one check per connection is enough. */
     let isKnown = etcd.clusterId === anyCluster;
     const status = async (timeoutMs: number, token: string | undefined): Promise<EtcdSelf> => {
       const self = decodeStatus(await session.ask(paths.status, nothing, timeoutMs, token));
@@ -79,7 +79,7 @@ export async function etcdDialler(etcd: EtcdEnvironment, { clock, userAgent, mas
       isKnown = true;
       return self;
     };
-    /** Newer versions tell whose they are only to who has a token, and to some users not even then. */
+    /** Newer versions only reveal their cluster id to a caller with a token, and to some users not even then. */
     const toOurs = <T>(timeoutMs: number, question: (leftMs: number, token: string | undefined) => Promise<T>): Promise<T> =>
       tokens.always(timeoutMs, async (leftMs, token) => {
         if (isKnown) return question(leftMs, token);
@@ -100,7 +100,7 @@ export async function etcdDialler(etcd: EtcdEnvironment, { clock, userAgent, mas
         }
         greeted.add(endpoint.host);
       },
-      // Most versions tell it without a token, also while nobody can give one.
+      // Most versions answer without a token, even while no token can be issued.
       status: (timeoutMs) => tokens.whereWanted(timeoutMs, status),
       put: (key, value, timeoutMs) =>
         toOurs(timeoutMs, async (leftMs, token) => {
@@ -116,9 +116,9 @@ export async function etcdDialler(etcd: EtcdEnvironment, { clock, userAgent, mas
   };
 }
 
-/** For one more connection that tells what is wrong with TLS. */
+/** For the extra connection that diagnoses a TLS failure. */
 const lookTimeoutMs = 1000;
-/** A bundle of every authority there is has a few hundred kilobytes. */
+/** A bundle of every CA is a few hundred kilobytes. */
 const tlsLimitBytes = 4 * 1024 * 1024;
 const paths = { status: '/etcdserverpb.Maintenance/Status', put: '/etcdserverpb.KV/Put' } as const;
 const nothing = Buffer.alloc(0);

@@ -1,15 +1,15 @@
 import type { EtcdStatus } from '../../core/index.ts';
 
-/** What a key held: its value, mod_revision, create_revision and version; 0 for what isn't told; the lease's id where it has one. */
+/** What a key held: its value, mod_revision, create_revision and version; 0 if not reported; the lease's id where it has one. */
 export type Kv = readonly [value: string, mod: number, create: number, version: number, lease?: string];
 export type Row = readonly [key: string, ...Kv];
 
 export type Target = 'value' | 'version' | 'create' | 'mod' | 'lease';
 export type Relation = '=' | '!=' | '<' | '>';
-/** A comparison of a transaction. Values and leases are texts, all else are numbers. */
+/** A comparison in a transaction. Values and leases are strings; the rest are numbers. */
 export type Compare = readonly [key: string, target: Target, relation: Relation, operand: string | number];
 
-/** A request within a transaction. `end` as in etcd's API: the first key that isn't meant, or `\0` for all from `key` on. */
+/** A request within a transaction. `end` as in etcd's API: the exclusive end of the range, or `\0` for all from `key` on. */
 export type Step =
   | readonly ['put', key: string, value: string, lease?: string]
   | readonly ['get', key: string]
@@ -19,10 +19,10 @@ export type Step =
 /** The answer to a step: a key or none, keys, the number of deleted keys; null for a put. */
 export type StepAnswer = Kv | readonly Row[] | number | null;
 
-/** What a change of a key looks like in a watch; the numbers as in {@link Kv}, a deletion has its revision alone. */
+/** A change to a key, as seen by a watch; numbers as in {@link Kv}, and only the revision for a deletion. */
 export type WatchEvent = readonly ['put', ...Row] | readonly ['delete', key: string, mod: number];
 
-/** What a member says of itself. */
+/** What a member reports about itself. */
 export type EtcdSelf = EtcdStatus & {
   readonly clusterId: string;
   readonly memberId: string;
@@ -30,12 +30,11 @@ export type EtcdSelf = EtcdStatus & {
   readonly revision: number;
 };
 
-/** What an environment file names that doesn't know the cluster yet. */
+/** The placeholder in an environment file that doesn't know the cluster id yet. */
 export const anyCluster = '0';
 
 /**
- * Whether the id of an environment file is that of this cluster. One of digits alone may be meant in hexadecimal or in decimal: the
- * cluster itself tells which.
+ * Whether the id in an environment file matches this cluster. An all-digit id could be hexadecimal or decimal, so both are tried.
  *
  * @param told in hexadecimal
  */

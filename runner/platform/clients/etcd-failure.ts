@@ -5,16 +5,15 @@ import { isOfTls } from './tls-failure.ts';
 export const noRoute = 'no route to the network';
 
 /**
- * Why a question to a member failed. The message is short and comes again for the same cause. `silent`: no answer in
- * time. `refused`: no connection. `lost`: the connection broke before the answer. `answered`: the member answered with
- * an error.
+ * Why a request to a member failed. The message is short, and always the same for the same cause. `silent`: no answer in time. `refused`: no
+ * connection. `lost`: the connection broke before the answer. `answered`: the member answered with an error.
  */
 export class EtcdFailure extends Error {
   override readonly name = 'EtcdFailure';
   readonly kind: 'silent' | 'refused' | 'lost' | 'answered';
-  /** Nothing of the question was sent, as there was no connection: it has certainly had no effect. */
+  /** Nothing was sent, because there was no connection: the request certainly had no effect. */
   readonly unsent: boolean;
-  /** The id of the cluster that answers in place of ours, where that is why. */
+  /** The id of the cluster that answered instead of ours, if that is the cause. */
   readonly clusterId: string | undefined;
   constructor(kind: EtcdFailure['kind'], message: string, { unsent = false, clusterId, ...options }: ErrorOptions & { readonly unsent?: boolean; readonly clusterId?: string | undefined } = {}) {
     super(message, options);
@@ -24,12 +23,12 @@ export class EtcdFailure extends Error {
   }
 }
 
-/** Somebody listens there, and is no member of ours: as if nobody did. */
+/** Something is listening there, but it isn't one of our members: treated like a refused connection. */
 export function otherCluster(clusterId: string): EtcdFailure {
   return new EtcdFailure('refused', `answers for another etcd cluster, ${clusterId}`, { clusterId });
 }
 
-/** There is no connection, as the two ends don't agree on TLS: somebody has to mend that. */
+/** There is no connection because the TLS handshake fails: somebody has to fix that. */
 export class TlsFailure extends EtcdFailure {
   constructor(message: string, options: ErrorOptions) {
     super('refused', message, { unsent: true, ...options });
@@ -37,9 +36,9 @@ export class TlsFailure extends EtcdFailure {
 }
 
 /**
- * Puts what the library throws into few words: its own messages hold times and addresses that differ each time.
+ * Shortens the library's errors: its own messages contain times and addresses that differ each time.
  *
- * @param thrown of the library, or of Node's sockets
+ * @param thrown by the library, or by Node's sockets
  */
 export function failureOf(thrown: unknown): EtcdFailure {
   if (thrown instanceof EtcdFailure) return thrown;
@@ -50,7 +49,7 @@ export function failureOf(thrown: unknown): EtcdFailure {
   if (error instanceof DeadlineExceeded || /DEADLINE_EXCEEDED/.test(message)) return new EtcdFailure('silent', 'no answer', { cause: error });
   const socket = /\b(ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|ETIMEDOUT|ECONNRESET|EPIPE|EPERM|EACCES)\b/.exec(message)?.[1];
   if (socket) return new EtcdFailure(isBroken.has(socket) ? 'lost' : 'refused', socketReasons[socket] ?? socket, { cause: error });
-  if (isOfTls(error) || /ssl\/tls alert|SSL routines|certificate|altname/i.test(message)) return new TlsFailure('TLS: no agreement with the member', { cause: error });
+  if (isOfTls(error) || /ssl\/tls alert|SSL routines|certificate|altname/i.test(message)) return new TlsFailure('TLS: the handshake with the member failed', { cause: error });
   if (/UNAVAILABLE|CANCELLED|INTERNAL|already closed|shut down/.test(message)) {
     return new EtcdFailure('lost', 'connection lost', { cause: error });
   }

@@ -13,7 +13,7 @@ type Interceptor = NonNullable<CallOptions['interceptors']>[number];
 export type EtcdCall<T> = (client: Etcd3, options: CallOptions) => Promise<T>;
 
 const channelOptions = {
-  // Hides failures; and a call without it costs a third less.
+  // Retries hide failures, and a call costs a third less without them.
   'grpc.enable_retries': 0,
   // etcd doesn't page or limit an answer; gRPC would refuse one of more than 4 MiB.
   'grpc.max_receive_message_length': -1,
@@ -32,7 +32,7 @@ class Failed {
   }
 }
 
-/** @throws EtcdFailure when it is a failure that was handed over */
+/** @throws EtcdFailure if the result is a wrapped failure */
 export function taken<T>(result: T | Failed): T {
   if (result instanceof Failed) throw failureOf(result.error);
   return result;
@@ -50,8 +50,8 @@ const passThrough = {
 };
 
 /**
- * The library closes its channel after most failed calls, deadlines included: during an election it would dial every
- * member anew fifty times a second. A policy that hands failures over as values keeps it from noticing.
+ * The library closes its channel after most failed calls, including timeouts: during an election it would redial every member fifty times a second. A
+ * policy that returns failures as values keeps it from noticing.
  */
 const handOver = {
   ...passThrough,
@@ -71,10 +71,10 @@ export interface Library {
 
 let dials = 0;
 
-/** TLS sends the name of the server that is meant, which can't be an address. */
+/** TLS sends the expected server name, which can't be an IP address. */
 const noName = 'etcd';
 
-/** The library can't be told that a certificate has to bear an address, as it does where an endpoint is one. */
+/** The library has no option to check a certificate against an IP address, which is needed if the endpoint is one. */
 function expectAddress(client: Etcd3, credentials: Modules['credentials'], address: string, tls: TlsFiles | undefined): void {
   const { pool } = client as unknown as { pool: { hosts: { channelCredentials: ChannelCredentials }[] } };
   const checked = credentials.createSsl(tls?.ca, tls?.key, tls?.cert, { checkServerIdentity: (_name, certificate) => checkServerIdentity(address, certificate) });
@@ -110,7 +110,7 @@ function libraryAt({ Etcd3: Client, credentials }: Modules, { endpoint, address,
       faultHandling: { host: () => handOver as never, global: passThrough as never },
       grpcOptions: {
         ...channelOptions,
-        // The name that the member's certificate must bear: what is dialled is an address.
+        // The name that the member's certificate must have, since we dial an IP address.
         'grpc.ssl_target_name_override': name ?? noName,
         'grpc.default_authority': endpoint.host,
         'grpc.primary_user_agent': userAgent,
@@ -151,7 +151,7 @@ export function withToken(token: string): CallOptions {
 
 function credentialsOf({ ca, cert, key }: TlsFiles): NonNullable<IOptions['credentials']> {
   return {
-    // Without an authority of its own the system's are asked, which the library's types don't know.
+    // Without a custom CA the system's are used, which the library's types don't allow for.
     rootCertificate: ca as Buffer,
     ...(cert ? { certChain: cert } : {}),
     ...(key ? { privateKey: key } : {}),

@@ -15,19 +15,19 @@ export interface EtcdLinkInput {
 }
 
 /**
- * What knocking at a member's port has told since it fell silent, in milliseconds on the clock. A member of etcd opens its port
- * when its process starts, and answers once it has found a majority.
+ * The results of probing a member's port since it fell silent, in milliseconds on the clock. An etcd member opens its port when its process starts,
+ * and answers once it has found a majority.
  */
 export interface Knocks {
-  /** When the newest knock began that found nobody; undefined where none has. */
+  /** The start of the latest attempt that found the port closed; undefined if none has. */
   readonly shutMs: number | undefined;
   /** When the port was first found open after that, though there is no answer yet. */
   readonly openMs: number | undefined;
 }
 
-/** After this long without any answer while questions are open, the connection is in doubt. */
+/** After this long without any answer to pending requests, the connection is in doubt. */
 const doubtAfterMs = 250;
-/** While in doubt, somebody knocks at the member's present address this often. */
+/** While in doubt, the port at the member's current address is probed this often. */
 const knockEveryMs = 200;
 const knockTimeoutMs = 1000;
 const firstAnswerTimeoutMs = 2000;
@@ -35,9 +35,9 @@ const firstAnswerTimeoutMs = 2000;
 const graceMs = 60;
 
 /**
- * The way to one member. A machine that dies says no goodbye: its connection just falls silent, and when the member is
- * back it has another address. So a link in doubt looks the name up and knocks, again and again, until the old
- * connection answers after all or a new one does, which then takes its place. Questions are never asked twice.
+ * The link to one member. When a machine dies, its connection just goes silent, and the member comes back at another address. So a link in doubt
+ * keeps resolving the name and probing the port, until the old connection answers after all or a new one does and replaces it. Requests are never
+ * retried.
  *
  * HTTP/2's own pings can't do this: etcd ends connections that ping more often than every 5 s.
  */
@@ -47,12 +47,12 @@ export class EtcdLink {
   readonly #input: EtcdLinkInput;
   readonly #closed = new AbortController();
   #connection: EtcdConnection | undefined;
-  /** Why there is no connection, by who knocked last. */
+  /** Why there is no connection, according to the last attempt. */
   #why: EtcdFailure | undefined;
-  /** Resolves when the first attempt to connect has come to an end. */
+  /** Resolves when the first attempt to connect has finished. */
   #tried = Promise.withResolvers<void>();
   #open = 0;
-  /** When the oldest question was asked, or the last answer came, while questions are open. */
+  /** While requests are pending: when the oldest was sent, or the last answer came. */
   #silentSinceMs = 0;
   #doubt = false;
   #pursuing = false;
@@ -101,14 +101,14 @@ export class EtcdLink {
       const failure = failureOf(error);
       if (failure.kind === 'answered') this.#heard(connection);
       else if (connection === this.#connection) this.#pursue();
-      // A broken connection doesn't know why: who knocks does.
+      // A broken connection doesn't know the cause, but the port probe does.
       throw failure.kind === 'lost' ? (this.#why ?? failure) : failure;
     } finally {
       this.#open -= 1;
     }
   }
 
-  /** For how long it has left all questions unanswered; 0 while none is open. */
+  /** How long all requests have gone unanswered; 0 if none is pending. */
   silentMs(): number {
     return this.#open === 0 ? 0 : this.#input.clock.now() - this.#silentSinceMs;
   }
@@ -117,7 +117,7 @@ export class EtcdLink {
     return this.#knocks;
   }
 
-  /** Why there has never been a connection, where that is because of TLS. */
+  /** The TLS failure, if that is why there has never been a connection. */
   tlsFailure(): TlsFailure | undefined {
     return !this.#connection && this.#why instanceof TlsFailure ? this.#why : undefined;
   }
@@ -139,7 +139,7 @@ export class EtcdLink {
     this.#tried.resolve();
   }
 
-  /** The library would dial again by itself, and take whoever listens there now for the member. */
+  /** The library would redial by itself, and mistake whatever listens there now for the member. */
   #forget(): void {
     this.#connection?.close();
     this.#connection = undefined;
@@ -176,7 +176,7 @@ export class EtcdLink {
       old.greet(firstAnswerTimeoutMs).then(
         () => this.#heard(old),
         () => {
-          // Silent still: that is why somebody knocks.
+          // Still silent, which the attempts below deal with.
         },
       );
       await clock.sleep(graceMs, signal);
@@ -194,7 +194,7 @@ export class EtcdLink {
     }
   }
 
-  /** Looks the name up, knocks, dials, asks. The first to be answered becomes the connection. */
+  /** Resolves the name, probes the port, dials and asks. The first attempt to get an answer becomes the connection. */
   async #attempt(attempt: number): Promise<void> {
     const { endpoint, dial } = this.#input;
     const address = await this.#knock(attempt);
@@ -218,9 +218,9 @@ export class EtcdLink {
   }
 
   /**
-   * Whether it takes a new connection: those that are open may outlive what shuts new ones out.
+   * Whether it accepts a new connection: existing ones may survive whatever blocks new ones.
    *
-   * @throws when its name has no address: that says nothing of the member
+   * @throws when its name has no address: that says nothing about the member
    */
   async isOpen(timeoutMs: number): Promise<boolean> {
     const { dns, clock } = this.#input;
@@ -233,14 +233,14 @@ export class EtcdLink {
       await knock(address, this.port, late.signal);
       return true;
     } catch {
-      // Refused or silent: all the same to who wants to connect.
+      // Refused or silent: it makes no difference to a client.
       return false;
     } finally {
       takeBack();
     }
   }
 
-  /** @returns the member's address, where somebody listens. @throws when nobody does */
+  /** @returns the member's address, if something is listening there. @throws if nothing is */
   async #knock(attempt: number): Promise<string> {
     const { dns, clock } = this.#input;
     const beganMs = clock.now();
@@ -252,7 +252,7 @@ export class EtcdLink {
       this.#knocks = { ...this.#knocks, openMs: this.#knocks.openMs ?? clock.now() };
       return address;
     } catch (error) {
-      // Silence is known a second later than a refusal: what was found since counts.
+      // A timeout is known a second later than a refusal, so newer results take precedence.
       const { shutMs = -Infinity, openMs } = this.#knocks;
       if (beganMs > (openMs ?? shutMs)) this.#knocks = { shutMs: beganMs, openMs: undefined };
       throw error;

@@ -1,7 +1,7 @@
 import type { EtcdAlarm } from '../../core/index.ts';
 import type { EtcdSelf } from './etcd-data.ts';
 
-/** The two messages that are sent all the time, in protocol buffers' encoding, by etcd's `rpc.proto`. */
+/** The two most frequent messages, encoded as protocol buffers according to etcd's `rpc.proto`. */
 
 const kindVarint = 0;
 const kindFixed64 = 1;
@@ -30,7 +30,7 @@ function varint(number: number): Buffer {
  * uint64 raftTerm = 6; … repeated string errors = 8; … }` with `ResponseHeader { uint64 cluster_id = 1; uint64 member_id = 2; int64 revision = 3; … }`.
  * Numbers that are 0 are not sent.
  *
- * @throws when the message is not one of protocol buffers
+ * @throws if the message is not valid protobuf
  */
 export function decodeStatus(message: Buffer): EtcdSelf {
   const errors: string[] = [];
@@ -71,13 +71,13 @@ function bytesOf(fields: Fields, field: number): Buffer {
   return value instanceof Buffer ? value : Buffer.alloc(0);
 }
 
-/** The last value of each field; `each` is told of all that are bytes. */
+/** The last value of each field; `each` is called for every bytes field. */
 function fieldsOf(message: Buffer, each?: (field: number, value: Buffer) => void): Fields {
   const fields = new Map<number, bigint | Buffer>();
   let at = 0;
   const take = (length: number): Buffer => {
     const bytes = message.subarray(at, at + length);
-    if (bytes.length < length) throw new Error('a message of etcd ends too soon');
+    if (bytes.length < length) throw new Error('a message from etcd is truncated');
     at += length;
     return bytes;
   };
@@ -101,7 +101,7 @@ function fieldsOf(message: Buffer, each?: (field: number, value: Buffer) => void
     }
     else if (kind === kindFixed64) take(8);
     else if (kind === kindFixed32) take(4);
-    else throw new Error(`a message of etcd has a field of kind ${kind}`);
+    else throw new Error(`a message from etcd has a field of wire type ${kind}`);
   }
   return fields;
 }

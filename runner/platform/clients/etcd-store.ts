@@ -5,7 +5,7 @@ import { EtcdFailure, failureOf } from './etcd-failure.ts';
 import { taken } from './etcd-library.ts';
 import type { EtcdLink } from './etcd-link.ts';
 
-/** How a read is asked for: of the member alone, or of an older revision. */
+/** Read options: from this member alone, or at an older revision. */
 export interface ReadOptions {
   readonly serializable?: boolean;
   readonly at?: number;
@@ -22,13 +22,13 @@ export interface TxnAnswer extends Answered {
 }
 
 /**
- * The keys below a prefix on one member, in the words of a history's records; keys are given and told without the prefix.
- * No retries: each question is asked once, with its own deadline, `timeoutMs` from now. All throw EtcdFailure.
+ * The keys under a prefix on one member, in the format of a history's records; keys are passed and returned without the prefix. No retries: each
+ * request is sent once, with its own deadline, `timeoutMs` from now. All throw EtcdFailure.
  */
 export interface EtcdStore {
   put(k: string, v: string, lease: string | undefined, timeoutMs: number): Promise<Answered>;
   get(k: string, options: ReadOptions, timeoutMs: number): Promise<Answered & { readonly kv: Kv | null }>;
-  /** From `k` to the first key that isn't meant, `end`. */
+  /** From `k` up to, but not including, `end`. */
   range(k: string, end: string, options: ReadOptions, timeoutMs: number): Promise<Answered & { readonly rows: readonly Row[] }>;
   delete(k: string, timeoutMs: number): Promise<Answered & { readonly deleted: number }>;
   txn(compare: readonly Compare[], success: readonly Step[], failure: readonly Step[], timeoutMs: number): Promise<TxnAnswer>;
@@ -36,16 +36,16 @@ export interface EtcdStore {
   grant(lease: string, ttl: number, timeoutMs: number): Promise<Answered & { readonly ttl: number }>;
   revoke(lease: string, timeoutMs: number): Promise<Answered>;
   /**
-   * Watches all of them from a revision on, until `ended`: at the latest when its connection ends.
+   * Watches all the keys from a revision on, until `ended` is called: at the latest when its connection closes.
    *
-   * @param timeoutMs how long the member's first answer is waited for
-   * @returns a function that ends it; nothing is told after that
+   * @param timeoutMs how long to wait for the member's first answer
+   * @returns a function that cancels the watch; the listener isn't called after that
    */
   watch(from: number, listener: WatchListener, timeoutMs: number): Promise<() => void>;
 }
 
 export interface WatchListener {
-  /** One answer, its fragments put together. `compacted`: all before this revision is gone, and the watch ends. */
+  /** One response, with its fragments joined. `compacted`: everything before this revision is gone, and the watch ends. */
   told(answer: Answered & { readonly events: readonly WatchEvent[]; readonly compacted?: number; readonly opened: boolean }): void;
   ended(why: string): void;
 }
@@ -130,7 +130,7 @@ function comparisonOf([key, target, relation, operand]: Compare, at: (key: strin
   return { key: at(key), target: targetNames[target], result: relationNames[relation], [operandNames[target]]: value };
 }
 
-/** As gRPC's own: what the library hands out. */
+/** The gRPC call object that the library hands out. */
 interface WatchCall {
   on(event: 'data', listener: (answer: IWatchResponse) => void): void;
   on(event: 'error', listener: (error: Error) => void): void;
@@ -139,7 +139,7 @@ interface WatchCall {
   cancel(): void;
 }
 
-/** Waits for the first answer: that a stream could be begun says nothing of the member. */
+/** Waits for the first response: opening a stream proves nothing about the member. */
 function watchBelow({ prefix, link, clock }: StoreInput, from: number, { told, ended }: WatchListener, timeoutMs: number): Promise<() => void> {
   const key = Buffer.from(prefix);
   return link.ask(timeoutMs, async (client, { deadline: _deadline, ...options }) => {
@@ -186,15 +186,15 @@ function eventOf({ type, kv: { key, value, mod_revision, create_revision, versio
   return ['put', name, value.toString(), Number(mod_revision), Number(create_revision), Number(version)];
 }
 
-/** The library's own watchers resume by themselves, and it closes the connection of all other calls when one fails. */
+/** The library's own watchers resume by themselves, and when one fails it closes the connection that all other calls use. */
 async function openWatch(client: Etcd3, options: object): Promise<WatchCall> {
   type Connected = (resources: { client: { watch(metadata: unknown, options: object): WatchCall }; metadata: unknown }) => WatchCall;
   const { client: pool } = client.watchClient as unknown as { client: { withConnection(service: string, use: Connected): Promise<WatchCall> } };
-  // On a connection that is closed it is a failure, handed over as if it were the call.
+  // On a closed connection, the result is a wrapped failure instead of the call.
   return taken(await pool.withConnection('Watch', ({ client: service, metadata }) => service.watch(metadata, options)));
 }
 
-/** The first key after all that start so: the last byte that can grow, grown. */
+/** The first key after all keys with this prefix: increments the last byte that can be incremented. */
 export function endOfPrefix(prefix: Buffer): Buffer {
   const end = Buffer.from(prefix);
   for (let index = end.length - 1; index >= 0; index -= 1) {

@@ -1,34 +1,34 @@
 import { messageOf, type Clock } from '../../core/index.ts';
 
-/** @param token undefined where there is none, or none is wanted */
+/** @param token undefined if there is none, or none is needed */
 type Question<T> = (timeoutMs: number, token: string | undefined) => Promise<T>;
 
 /**
- * Puts questions with the token that etcd wants from users with a password. Where a member doesn't take it any more, it is renewed
- * and the question put once again, as etcd's own client does.
+ * Sends requests with the token that etcd requires from password users. If a member rejects it, it is renewed and the request is sent once more, as
+ * etcd's own client does.
  */
 export interface Tokens {
   always<T>(timeoutMs: number, question: Question<T>): Promise<T>;
-  /** With the token that there is: one is asked for only where the member wants one. */
+  /** Uses the existing token, if any; requests a new one only if the member demands it. */
   whereWanted<T>(timeoutMs: number, question: Question<T>): Promise<T>;
 }
 
-/** What all connections to a cluster share: any of its members takes a token that another gave. */
+/** Shared by all connections to a cluster: any member accepts a token issued by another. */
 export interface Login {
-  /** The newest token that came. */
+  /** The newest token received. */
   given?: string | undefined;
-  /** The newest that was asked for; rejected where none came. */
+  /** The newest request for a token; rejects if it fails. */
   asked?: Promise<string> | undefined;
 }
 
-/** Etcd takes a tenth of a second of processor time to check a password, so the others wait so long for the first to log in. */
+/** Checking a password costs etcd a tenth of a second of CPU time, so the other connections wait this long for the first to log in. */
 const turnMs = 300;
 
-/** A question that is answered so was refused before anything was done. */
+/** A request that fails like this was refused before it had any effect. */
 const wantsNewToken = /invalid auth token|revision of auth store is old|user name is empty/;
 
 /**
- * Those of one connection.
+ * The tokens of one connection.
  *
  * @param username undefined: no token is ever asked for
  * @param authenticate asks for a new one
@@ -38,15 +38,15 @@ export function tokensOf(username: string | undefined, clock: Clock, login: Logi
     const bare = <T>(timeoutMs: number, question: Question<T>): Promise<T> => question(timeoutMs, undefined);
     return { always: bare, whereWanted: bare };
   }
-  /** The newest that was asked for here, which several questions may be waiting for. */
+  /** This connection's newest request for a token, which several calls may be waiting for. */
   let asked: Promise<string> | undefined;
-  /** The one that this member took last: cut off from the others, it would never learn of a newer one. */
+  /** The last token that this member accepted: if it is cut off from the others, it never learns of a newer one. */
   let own: string | undefined;
 
   const renewed = async (timeoutMs: number): Promise<string> => {
     const untilMs = clock.now() + timeoutMs;
     if (asked === undefined && login.asked !== undefined) {
-      // Whoever asks elsewhere may wait for a member that is dead.
+      // The other connection may be waiting for a dead member.
       const theirs = await Promise.race([login.asked.catch(() => undefined), clock.sleep(Math.min(turnMs, timeoutMs / 2))]);
       if (theirs !== undefined) return theirs;
     }

@@ -9,7 +9,7 @@ import { EtcdFailure, failureOf } from './etcd-failure.ts';
 import { EtcdLink, type Knocks } from './etcd-link.ts';
 import { endOfPrefix, storeBelow, type EtcdStore } from './etcd-store.ts';
 
-/** While members are waited for, this is how often it is looked who has fallen silent, in milliseconds. */
+/** How often to check which members have gone silent while waiting for them, in milliseconds. */
 const lookEveryMs = 25;
 
 /** An entry of the member list. */
@@ -38,31 +38,31 @@ export interface EtcdMemberClient {
   readonly port: number;
   /** The short name: the first label of its host name, such as `peer-3`; an address is given with its port. */
   readonly name: string;
-  /** What is known of its port while it doesn't answer. */
+  /** What is known about its port while it doesn't answer. */
   knocks?(): Knocks;
-  /** Whether its port takes a new connection, whatever becomes of those that are open. Throws when its name has no address. */
+  /** Whether its port accepts a new connection, regardless of existing ones. Throws if its name has no address. */
   takesConnections(timeoutMs: number): Promise<boolean>;
-  /** Answered by the member alone, also without quorum. */
+  /** Answered by the member alone, even without quorum. */
   status(timeoutMs: number): Promise<EtcdSelf>;
   /** As this member knows it: etcd 3.4 answers from its own state, without asking the others. */
   members(timeoutMs: number): Promise<EtcdListed[]>;
   /** One write, acknowledged by a quorum when it resolves. */
   put(key: string, value: string, timeoutMs: number): Promise<void>;
-  /** The keys that start so, as a quorum has them: a linearizable read. */
+  /** The keys with this prefix, by a linearizable read. */
   keys(prefix: string, timeoutMs: number): Promise<string[]>;
-  /** HashKV: answered by the member alone. Fails when it has not come as far as that revision, or has forgotten it. */
+  /** HashKV: answered by the member alone. Fails if it hasn't reached that revision, or has compacted it. */
   hash(revision: number, timeoutMs: number): Promise<EtcdHash>;
-  /** Deletes every key that starts so. */
+  /** Deletes every key with this prefix. */
   deletePrefix(prefix: string, timeoutMs: number): Promise<void>;
-  /** Those in force, as a quorum has them. */
+  /** The active alarms, as agreed by a quorum. */
   alarms(timeoutMs: number): Promise<EtcdAlarm[]>;
   /**
-   * Raises the alarm NOSPACE in the name of a member, or ends it and leaves those of all others in force.
+   * Raises the NOSPACE alarm for a member, or clears it and leaves all other alarms active.
    *
-   * @param id hexadecimal; etcd takes any, also one that no member has
+   * @param id hexadecimal; etcd accepts any, even one that no member has
    */
   setNoSpace(id: string, isRaised: boolean, timeoutMs: number): Promise<void>;
-  /** The keys that start so, with all that etcd can do with them. */
+  /** The keys with this prefix, with all of etcd's operations on them. */
   store(prefix: string): EtcdStore;
 }
 
@@ -72,12 +72,12 @@ export interface EtcdFleet {
   /**
    * Waits until each member has been dialled or `timeoutMs` is over, so that the first question doesn't pay for it.
    *
-   * @throws ExpectedError when there is no connection to any of them because of TLS: that doesn't pass by itself
+   * @throws ExpectedError if TLS fails with every member: that won't fix itself
    */
   warm(timeoutMs: number): Promise<void>;
   /**
-   * Every member's status or why there is none, in the order of the members. Waits `timeoutMs` at the most, and no longer
-   * for members that have left all questions (those of others too) unanswered for `silenceMs`.
+   * Every member's status or failure, in member order. Waits at most `timeoutMs`, and stops waiting for members that have left all requests
+   * (including other callers') unanswered for `silenceMs`.
    */
   statuses(timeoutMs: number, silenceMs: number): Promise<(EtcdSelf | EtcdFailure)[]>;
   close(): Promise<void>;
@@ -110,7 +110,7 @@ export async function connectEtcd(
       while (asking) {
         const nextMs = clock.now() + lookEveryMs;
         await Promise.race([all, clock.sleep(lookEveryMs)]);
-        // After a stall of this process answers lie unread: look again before anybody is called silent.
+        // After this process has stalled, answers may be waiting unread: check again before calling a member silent.
         const late = clock.now() - nextMs > lookEveryMs;
         if (!late && links.every((link, index) => answers[index] !== undefined || link.silentMs() >= silenceMs)) break;
       }
@@ -120,7 +120,7 @@ export async function connectEtcd(
       await Promise.all(links.map((link) => link.warm(timeoutMs)));
       const failures = links.map((link) => link.tlsFailure()?.message);
       if (failures.includes(undefined)) return;
-      throw new ExpectedError(`etcd can't be asked at ${links.map(({ host, port }) => `${host}:${port}`).join(', ')}: ${[...new Set(failures)].join('; ')}`);
+      throw new ExpectedError(`etcd can't be reached at ${links.map(({ host, port }) => `${host}:${port}`).join(', ')}: ${[...new Set(failures)].join('; ')}`);
     },
     async close() {
       for (const link of links) link.close();
@@ -178,7 +178,7 @@ function hashKv(client: Etcd3, revision: number, options: CallOptions): Promise<
   return pool.exec('Maintenance', 'HashKV', { revision }, options);
 }
 
-/** Few texts come again and again. */
+/** The same few strings come up again and again. */
 const known = { hexadecimal: new Map<string, string>(), bytes: new Map<string, Buffer>() };
 const maxKnown = 1000;
 

@@ -2,33 +2,33 @@ import type { FailureKind } from './request-outcome.ts';
 
 export interface PublishedEvent {
   readonly topic: string;
-  /** Events of one key keep their order, where the log knows keys. */
+  /** Events with the same key keep their order, if the log supports keys. */
   readonly key: string;
   readonly text: string;
 }
 
-/** A topic of Kafka, or a stream of NATS, as its brokers keep it. */
+/** A Kafka topic or NATS stream, as its brokers store it. */
 export interface KeptTopic {
   readonly kind: 'topic' | 'stream';
   readonly name: string;
   /** How many brokers should have a copy. */
   readonly copies: number;
-  /** With fewer that are up to date, nothing can be published. */
+  /** Nothing can be published with fewer in-sync copies than this. */
   readonly needs: number;
-  /** The brokers whose copies are up to date, for each partition; partitions that are alike are there once. */
+  /** The in-sync brokers of each partition; identical partitions are listed once. */
   readonly inSync: readonly (readonly string[])[];
-  /** What can be published to as it is: a stream may keep many subjects. */
+  /** A subject that can be published to as is: a stream may hold many. */
   readonly subject?: string;
-  /** Why nothing of that could be told. */
+  /** Why none of this could be determined. */
   readonly silence?: string;
 }
 
 export interface Broker {
   /** As {@link KeptTopic.inSync} names it. */
   readonly name: string;
-  /** Names and addresses that its machine or pod may be known by, the fullest first. */
+  /** Names and addresses that its machine or pod may be known by, the most specific first. */
   readonly hosts: readonly string[];
-  /** As it is told where it stands; left out where it isn't. */
+  /** Its configured rack; omitted if it has none. */
   readonly rack?: string;
 }
 
@@ -37,19 +37,19 @@ export interface KeptTopics {
   readonly brokers: readonly Broker[];
 }
 
-/** A log of events that some publish and others consume, each group in its own time. */
+/** An event log with publishers and consumer groups, each group consuming at its own pace. */
 export interface EventLog {
   /**
-   * Sends an event once: nothing is kept for later or tried again.
+   * Sends an event once, without buffering or retries.
    *
-   * @param done called once with nothing when it was acknowledged, or else with the reason; with `reset` it may have been stored
-   *   all the same. Not called while no answer comes
+   * @param done called once: without an argument if the event was acknowledged, otherwise with the reason; after `reset` it may still have been
+   * stored. Not called while there is no response
    */
   publish(event: PublishedEvent, done: (why?: FailureKind) => void): void;
   /**
-   * Reads what is published to a topic from now on, in the order of the log, each event once: after an outage it goes on where it was.
+   * Reads what is published to a topic from now on, in log order, each event once: after an outage it resumes where it left off.
    *
-   * @returns ends it
+   * @returns a function that stops reading
    * @throws ExpectedError when there is no such topic
    */
   read(topic: string, arrived: (text: string) => void): Promise<() => Promise<void>>;
@@ -60,15 +60,15 @@ export interface EventLog {
    */
   backlog(topic: string, group: string): Promise<number>;
   /**
-   * How many events consumers have taken and not processed yet, whatever the topic and the group: each of them may still come out of one,
-   * after later ones. None where events of a key are only given out one after another.
+   * How many events consumers have received but not yet processed, over all topics and groups: each may still be delivered after later ones. Zero if
+   * the events of a key are only handed out one at a time.
    */
   inHand(): Promise<number>;
   /**
-   * Who keeps the topics, and how many of them have to.
+   * Which brokers hold the topics, and how many are required.
    *
    * @param patterns of their names, with `*` for any text; all when left out
-   * @throws ExpectedError when the brokers don't tell
+   * @throws ExpectedError when the brokers don't report it
    */
   kept(patterns?: readonly string[]): Promise<KeptTopics>;
   close(): Promise<void>;

@@ -4,16 +4,16 @@ import type { AwsLink } from './aws-link.ts';
 import type { EventLog } from './event-log.ts';
 
 export interface EventsOptions {
-  /** Whom the brokers' own logs show. */
+  /** The client name shown in the brokers' logs. */
   readonly name: string;
   readonly mask: Mask;
   readonly clock: Clock;
-  /** Where AWS is, and who we are there; for MSK alone. */
+  /** The AWS region and credentials; only for MSK. */
   readonly aws: () => Promise<{ readonly region: string } & Pick<AwsLink, 'credentials'>>;
 }
 
 /**
- * The event log that an environment file names. The client of each sort is loaded for those alone who have it.
+ * The event log that an environment file names. Only the client that is needed gets loaded.
  *
  * @throws ExpectedError when it can't be reached
  */

@@ -26,7 +26,7 @@ const time = z.number().nullish();
 const experiment = template.extend({ state, tags: textMap, actions: z.record(z.string(), action.extend({ state: state.nullish(), startTime: time, endTime: time })) });
 
 export type FisTemplate = z.output<typeof template>;
-/** It has what its template said when it was started. */
+/** Includes a copy of its template as it was at the start. */
 export type FisExperiment = z.output<typeof experiment>;
 
 /** An instance that an experiment has chosen. */
@@ -38,21 +38,21 @@ export interface Chosen {
 }
 
 export interface FisClient {
-  /** @throws an error with the code `ResourceNotFoundException` when there is none, as the others do */
+  /** @throws an error with the code `ResourceNotFoundException` if there is none, like the other calls */
   template(id: string, signal?: AbortSignal): Promise<FisTemplate>;
-  /** Starts an experiment; asked again with the same token, it is the same one. @returns its id */
+  /** Starts an experiment; repeating the call with the same token gives the same one. @returns its id */
   start(from: { readonly template: string; readonly token: string; readonly tags: Readonly<Record<string, string>> }, signal?: AbortSignal): Promise<string>;
   experiment(id: string, signal?: AbortSignal): Promise<FisExperiment>;
-  /** All experiments of a template that are remembered. */
+  /** All experiments of a template that FIS still remembers. */
   experiments(template: string, signal?: AbortSignal): Promise<Pick<FisExperiment, 'id' | 'tags'>[]>;
   /** None before the experiment runs. */
   chosen(experiment: string, signal?: AbortSignal): Promise<Chosen[]>;
-  /** Begins to stop it: what its actions do at their end is done first. */
+  /** Starts stopping it: its actions finish their cleanup first. */
   stop(experiment: string, signal?: AbortSignal): Promise<void>;
   close(): void;
 }
 
-/** Smithy's traits: a part of the path, a parameter behind it, and what makes a call the same when it is tried again. */
+/** Smithy's traits for a query parameter and an idempotency token. */
 const inQuery = (name: string) => [text, { httpQuery: name }];
 const token = [text, 4];
 
@@ -89,7 +89,7 @@ export async function connectFis(aws: AwsEnvironment, hooks: AwsHooks): Promise<
     }),
     chosen: (experimentId, signal) => allPages(async (nextToken) => {
       const { resolvedTargets, nextToken: next } = resolved.parse(await listTargets({ experimentId, nextToken }, signal));
-      // Its ARN is among what is told of each.
+      // Each target's information includes its ARN.
       const found = resolvedTargets.flatMap(({ targetName, targetInformation }) => Object.values(targetInformation).flatMap((about) => /:instance\/(i-\w+)$/.exec(about)?.[1] ?? []).slice(0, 1).map((instance) => ({ target: targetName, instance })));
       return { found, next };
     }),

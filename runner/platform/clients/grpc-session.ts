@@ -22,7 +22,7 @@ export interface GrpcSessionInput {
   readonly userAgent: string;
 }
 
-/** One HTTP/2 connection on which single questions are asked, by gRPC's rules. It never dials again. */
+/** One HTTP/2 connection for unary gRPC calls. It never redials. */
 export interface GrpcSession {
   /**
    * @param path such as `/etcdserverpb.KV/Put`
@@ -32,7 +32,7 @@ export interface GrpcSession {
   ask(path: string, message: Buffer, timeoutMs: number, token: string | undefined): Promise<Buffer>;
   /** Whether the connection has ended: nothing can be asked any more. */
   isLost(): boolean;
-  /** Questions under way still get their answers. */
+  /** Calls in flight still get their answers. */
   close(): void;
 }
 
@@ -54,7 +54,7 @@ export function openGrpcSession({ endpoint, address, port, tls, clock, userAgent
   session.on('error', (error) => lose(failureOf(error)));
   session.on('goaway', () => lose(new EtcdFailure('lost', 'connection lost')));
   session.on('close', () => lose(new EtcdFailure('lost', 'connection lost')));
-  // Waits for its answers keep the process alive, by their timers; an idle or a hung connection must not.
+  // The timers of pending calls keep the process alive; an idle or hung connection must not.
   session.unref();
 
   return {
@@ -104,7 +104,7 @@ export function openGrpcSession({ endpoint, address, port, tls, clock, userAgent
   };
 }
 
-/** The name that the member's certificate must bear; undefined where an endpoint is an address, which TLS knows no server by. */
+/** The name that the member's certificate must have; undefined if the endpoint is an IP address, which can't be a TLS server name. */
 export function nameOf(endpoint: URL): string | undefined {
   return isIP(hostOf(endpoint)) === 0 ? endpoint.hostname : undefined;
 }
@@ -121,20 +121,20 @@ function framed(message: Buffer): Buffer {
   return frame;
 }
 
-/** What is wrong by the fields that end an answer; undefined when nothing is. */
+/** The failure in a response's trailers; undefined if there is none. */
 function failureIn(fields: IncomingHttpHeaders): EtcdFailure | undefined {
   const status = fields['grpc-status'];
   if (status === '0') return undefined;
   if (status === undefined) return new EtcdFailure('answered', `HTTP ${String(fields[':status'])} in place of gRPC`);
   const message = unescape(String(fields['grpc-message'] ?? ''));
-  // The server's own clock ran out on the question: it is there, and still gave no answer.
+  // The deadline expired on the server: it is up, but still gave no answer.
   if (String(status) === deadlineExceeded) return new EtcdFailure('answered', 'no answer');
   return new EtcdFailure('answered', message || `gRPC status ${String(status)}`);
 }
 
 const deadlineExceeded = '4';
 
-/** gRPC escapes messages as addresses are; one that isn't is taken as it is. */
+/** gRPC percent-encodes messages; anything that isn't encoded is taken as is. */
 function unescape(text: string): string {
   return text.replaceAll(/(?:%[0-9a-f]{2})+/gi, (escaped) => Buffer.from(escaped.replaceAll('%', ''), 'hex').toString());
 }

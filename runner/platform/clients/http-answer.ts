@@ -1,11 +1,11 @@
-/** What came is no answer of HTTP/1.0 or 1.1. */
+/** The response is not HTTP/1.0 or 1.1. */
 export class NoHttp extends Error {}
 
 export interface HttpAnswer {
   readonly status: number;
-  /** A character for each byte, as many as its reader keeps. */
+  /** One character per byte, up to the reader's limit. */
   readonly body: string;
-  /** For how long its connection takes another request, as far as the server has said: milliseconds, 0 for not at all. */
+  /** How long the connection can be reused, according to the server: milliseconds, 0 for not at all. */
   readonly reusableMs: number;
 }
 
@@ -16,7 +16,7 @@ interface Head {
   readonly reusableMs: number;
 }
 
-/** Of a head, a chunk's size or a trailer; as Node's own client has it. */
+/** The limit for a head, a chunk size line or a trailer; the same as in Node's own client. */
 const mostTextBytes = 16_384;
 
 const statusLine = 'HTTP/1\\.([01]) ([1-9]\\d\\d)(?: [^\\r\\n]*)?';
@@ -30,7 +30,7 @@ const beginsStatusLine = new RegExp(`^${statusLine}\\r?$`);
 const beginsField = new RegExp(`^(?:${name}(?::${value}\\r?)?|\\r)?$`);
 const beginsSize = new RegExp(`^(?:\\r|\\r\\n|\\r\\n[\\da-fA-F]+(?:;${value})?\\r?)?$`);
 
-/** A beginning that is no longer than this is completed by it. */
+/** Used to complete a partial status line that is shorter than this. */
 const model = 'HTTP/1.1 200 ';
 
 /** The fields that say where an answer ends, and whether another may follow. */
@@ -39,33 +39,33 @@ const isLength = /^\d+[\t ]*$/;
 const endsChunked = /(?:^|,)[\t ]*chunked[\t ]*$/i;
 const saysClose = /(?:^|,)[\t ]*close[\t ]*(?:,|$)/i;
 const saysKeepAlive = /(?:^|,)[\t ]*keep-alive[\t ]*(?:,|$)/i;
-/** A server closes an idle connection after the time that it names. A request that is under way just then would be lost. */
+/** A server closes an idle connection after the time it announces. A request in flight at that moment would be lost. */
 const reuseMarginMs = 1_000;
 
 /**
- * Reads the answers that one connection brings, one for each request, however their bytes are split. As strict as Node's own
- * client, which also takes HTTP/0.9 and 2.0 for an answer.
+ * Parses the responses on one connection, one per request, however their bytes are split. As strict as Node's own client, except that Node also
+ * accepts HTTP/0.9 and 2.0.
  */
 export class AnswerReader {
   readonly #mostBodyBytes: number;
   #next: 'head' | 'body' | 'size' | 'trailer' = 'head';
-  /** What came of the next text, which isn't whole yet. */
+  /** The part of the next head, size line or trailer received so far. */
   #begun: Buffer | undefined;
   #head: Head | undefined;
-  /** Most answers of a connection differ in their date alone, and that changes once a second. */
+  /** Most responses on a connection differ only in their date, which changes once a second. */
   #last: { readonly text: string; readonly head: Head } | undefined;
-  /** What is to come of the body, or of its chunk. */
+  /** The bytes still to come of the body, or of its current chunk. */
   #leftBytes = 0;
   #body = '';
 
-  /** @param mostBodyBytes once so many bytes of a body are kept, the rest is not */
+  /** @param mostBodyBytes once this many bytes of a body are kept, the rest is discarded */
   constructor(mostBodyBytes: number) {
     this.#mostBodyBytes = mostBodyBytes;
   }
 
   /**
-   * @param bytes not needed any more afterwards
-   * @returns the answer once it is whole
+   * @param bytes may be reused afterwards
+   * @returns the answer once it is complete
    * @throws NoHttp
    */
   read(bytes: Buffer): HttpAnswer | undefined {
@@ -80,13 +80,13 @@ export class AnswerReader {
           if (end < 0) return this.#wait(all, at, beginsHead);
           this.#head = this.#headOf(all.toString('latin1', at, end + 2));
           at = end + 4;
-          // Others come before the answer itself, such as 100 and 103.
+          // Interim responses, such as 100 and 103, come before the final one.
           if (this.#head.status < 200 && this.#head.status !== 101) {
             if (this.#head.reusableMs === 0) throw new NoHttp();
             break;
           }
           if (this.#head.body === 'chunked') {
-            // Each size begins with the end of the line before.
+            // Each size line is parsed together with the line break before it.
             at -= 2;
             this.#next = 'size';
           } else {
@@ -123,7 +123,7 @@ export class AnswerReader {
     }
   }
 
-  /** The connection has ended. Returns the answer where that was its end, too. */
+  /** The connection has closed. Returns the response if that is what ends it. */
   ended(): HttpAnswer | undefined {
     return this.#leftBytes === Infinity ? this.#whole(Buffer.alloc(0), 0) : undefined;
   }
@@ -133,7 +133,7 @@ export class AnswerReader {
     return this.#last.head;
   }
 
-  /** @param canBegin whether such a text can begin like this: what speaks another protocol may never end its line */
+  /** @param canBegin whether this could be the start of valid input: a server speaking another protocol may never end its line */
   #wait(all: Buffer, at: number, canBegin: (text: string) => boolean): undefined {
     if (!canBegin(all.toString('latin1', at))) throw new NoHttp();
     this.#begun = Buffer.from(all.subarray(at));
@@ -149,19 +149,19 @@ export class AnswerReader {
     this.#body = '';
     const next = afterBreaks(all, at);
     if (next === all.length) return answer;
-    // Nobody has asked for more, and what is no answer either shows that this one has no right length.
+    // Nothing more was requested. If the extra bytes aren't a response either, this one had the wrong length.
     if (reusableMs === 0 || !beginsHead(all.toString('latin1', next, next + model.length))) throw new NoHttp();
     return { ...answer, reusableMs: 0 };
   }
 }
 
-/** Some servers send a line too many. */
+/** Some servers send an extra line break. */
 function afterBreaks(bytes: Buffer, at: number): number {
   while (bytes[at] === 13 || bytes[at] === 10) at += 1;
   return at;
 }
 
-/** @throws NoHttp when it is too long to be a text */
+/** @throws NoHttp when it is over the size limit */
 function endOf(bytes: Buffer, from: number, ending: string): number {
   const end = bytes.indexOf(ending, from, 'latin1');
   if ((end < 0 ? bytes.length : end) - from > mostTextBytes) throw new NoHttp();
@@ -178,7 +178,7 @@ function headOf(text: string): Head {
   for (const [, field, said] of text.matchAll(framing) as Iterable<[string, string, string]>) {
     switch (field.toLowerCase()) {
       case 'content-length':
-        // Two lengths, or a length beside chunks: a proxy in between may have read another one.
+        // Two lengths, or a length together with chunks: a proxy in between may have used the other one.
         if (length !== undefined || !isLength.test(said) || !Number.isSafeInteger(Number(said))) throw new NoHttp();
         length = said;
         break;

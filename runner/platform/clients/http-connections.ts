@@ -11,7 +11,7 @@ export interface ConnectionsOptions {
   readonly request: string;
   /** Whether a connection may take another request after an answer. */
   readonly keepAlive: boolean;
-  /** As {@link AnswerReader} has it. */
+  /** See {@link AnswerReader}. */
   readonly mostBodyBytes: number;
   readonly clock: Clock;
 }
@@ -22,18 +22,18 @@ type Told = (what: HttpAnswer | Outcome) => void;
 interface Connection {
   readonly socket: Socket;
   readonly reader: AnswerReader;
-  /** Of the request that is under way, of which there is never more than one: its answer would wait for those before. */
+  /** For the request in flight. There is never more than one: a second response would have to wait for the first. */
   tell: Told | undefined;
-  /** A request that is sent later may meet a server that closes the connection. */
+  /** A request sent after this may race with the server closing the connection. */
   reusableUntilMs: number;
 }
 
 export interface Connections {
   /**
-   * Sends the request at once: over a connection that has nothing else to do, or over a new one.
+   * Sends the request at once, over an idle connection or a new one.
    *
-   * @param tell called at most once; a function of its own for each request
-   * @returns gives the request up, and its connection with it
+   * @param tell called at most once; must be a distinct function for each request
+   * @returns a function that abandons the request and its connection
    */
   ask(tell: Told): () => void;
   close(): void;
@@ -45,9 +45,9 @@ const mostIdle = 1_024;
 /** Connections to one server, for requests that are all alike. */
 export function openConnections({ connect, request, keepAlive, mostBodyBytes, clock }: ConnectionsOptions): Connections {
   const open = new Set<Connection>();
-  // The one that was used last is taken first, so that those that aren't needed grow old and are closed by the server.
+  // The most recently used one is taken first, so that surplus ones age and are closed by the server.
   const idle: Connection[] = [];
-  // One for all: what was read is used up before the next read.
+  // Shared by all connections: each read is consumed before the next.
   const buffer = Buffer.allocUnsafeSlow(65_536);
 
   function start(): Connection {
@@ -68,7 +68,7 @@ export function openConnections({ connect, request, keepAlive, mostBodyBytes, cl
   }
 
   function onRead(connection: Connection, bytes: Buffer): void {
-    // Without a request there is nothing to answer, and what comes may not be taken for the next answer.
+    // Data that arrives without a request must not be mistaken for the next response.
     if (!connection.tell) return end(connection, 'reset');
     let answer: HttpAnswer | undefined;
     try {
@@ -78,10 +78,10 @@ export function openConnections({ connect, request, keepAlive, mostBodyBytes, cl
       return end(connection, 'wrong answer');
     }
     if (!answer) return;
-    // It may come before all of its request is sent, which nobody may want to read any more.
+    // A response may arrive before its request is fully sent, and the server may never read the rest.
     if (connection.socket.writableLength > 0) return end(connection, answer);
     if (keepAlive && answer.reusableMs > 0 && idle.length < mostIdle) {
-      // Most servers name no time, and the clock is read for each request as it is.
+      // Most servers announce no timeout, which saves reading the clock once more per request.
       connection.reusableUntilMs = answer.reusableMs === Infinity ? Infinity : clock.now() + answer.reusableMs;
       idle.push(connection);
     } else connection.socket.destroySoon();

@@ -19,7 +19,7 @@ const codes: Readonly<Record<string, Outcome>> = {
 };
 
 /**
- * What became of a request that ended with an error of Node's. Whatever broke off a connection that was there is `reset`.
+ * The outcome of a request that failed with a Node error. Anything that broke an established connection is `reset`.
  */
 export function outcomeOfError(error: unknown): Outcome {
   const { code } = (error ?? {}) as { code?: unknown };

@@ -2,17 +2,17 @@ import { isIP, type LookupFunction } from 'node:net';
 import { messageOf, type Clock } from '../../core/index.ts';
 import type { DnsClient } from './dns.ts';
 
-/** As long as the shortest TTL that there is: an address that moved is seen within this time. */
+/** The shortest possible TTL: a changed address is noticed within this time. */
 const keptForMs = 1_000;
 
-/** A name that has no address, or that no name server tells; the code is that of Node's own. */
+/** A name that has no address, or that no name server answered for; the code is the same as Node's. */
 class NotFound extends Error {
   readonly code = 'ENOTFOUND';
 }
 
 /**
- * Looks names up as the platform's machines do, for new connections. What was found is kept for a second, and asked for
- * once at a time; that a name server was silent is not kept. Of several addresses each connection gets the next.
+ * Resolves names for new connections the way the platform's machines do. Results are cached for a second, with one lookup per name at a time;
+ * failures aren't cached. Connections take turns among several addresses.
  */
 export function lookupBy(dns: DnsClient, clock: Clock): LookupFunction {
   const kept = new Map<string, { readonly untilMs: number; readonly addresses: Promise<string[]> }>();

@@ -10,11 +10,11 @@ export type RequestSpec = z.output<typeof requestSchema>;
 export interface Expectation {
   /** Whether the body has to be read for it. */
   readonly readsBody: boolean;
-  /** What it comes to; later where a regular expression has to be asked, and unknown where that takes too long. */
+  /** The outcome; asynchronous if a regular expression must be evaluated, and unknown if that takes too long. */
   outcomeOf(status: number, body: string): Outcome | Promise<Outcome>;
 }
 
-/** An answer of 5xx that is not expected is told apart from any other that is not. */
+/** An unexpected 5xx is distinguished from other unexpected statuses. */
 export function expectationOf({ expect }: Pick<RequestSpec, 'expect'>, patterns: Pick<Patterns, 'matches'>): Expectation {
   const statuses = [expect.status].flat();
   const { bodyMatches } = expect;
@@ -34,14 +34,14 @@ export function expectationOf({ expect }: Pick<RequestSpec, 'expect'>, patterns:
   };
 }
 
-/** By these a proxy such as linkerd sends a request anywhere, whatever its address says. */
+/** With these headers, a proxy such as linkerd sends a request anywhere, whatever its URL says. */
 const routes: ReadonlySet<string> = new Set(['l5d-dtab', 'l5d-ctx-dtab', 'dtab-local']);
 
 /**
- * Whom a request goes to, as `host:port`: whom it is for, and the proxy in between. A proxy may also go by the headers: by the host
- * that they name, or by a route, which is told as it stands.
+ * Where a request goes, as `host:port`: its target, and any proxy in between. A proxy may also route by headers: by the Host header, or by a routing
+ * header, which is reported by name.
  *
- * @param isProxied also where the proxy is that of a node
+ * @param isProxied also true for a node-local proxy
  */
 export function hostsOfRequest({ url, proxy, headers }: Pick<RequestSpec, 'url' | 'proxy' | 'headers'>, isProxied = proxy !== undefined): string[] {
   const hostOf = ({ hostname, port, protocol }: URL): string => `${hostname}:${port || (protocol === 'https:' ? 443 : 80)}`;

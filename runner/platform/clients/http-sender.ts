@@ -11,13 +11,13 @@ export interface SenderOptions {
   readonly userAgent: string;
   readonly patterns: Pick<Patterns, 'matches'>;
   readonly clock: Clock;
-  /** Certificates of the authorities that https trusts, PEM; those that Node brings along when left out. */
+  /** The CA certificates to trust for https, in PEM; by default Node's own. */
   readonly ca?: string | undefined;
-  /** Whether each answer is told, and not only what became of it. */
+  /** Whether to report each response, not just its outcome. */
   readonly hears?: boolean;
 }
 
-/** More of a body is not looked at. */
+/** The rest of a body is ignored. */
 const mostBodyBytes = 1_048_576;
 
 /** Sends one kind of request over connections of its own. Redirects are not followed. */
@@ -50,19 +50,19 @@ function connector({ url: address, proxy, serverName }: RequestSpec, lookup: Loo
   const to: TcpNetConnectOpts = {
     ...targetOf(url, proxy),
     lookup,
-    // One address for a connection: trying the next one behind the scenes would hide that the first is dead.
+    // One address per connection: silently trying the next one would hide that the first is dead.
     autoSelectFamily: false,
     noDelay: true,
-    // So that idle connections to a machine that died are closed before a request meets them.
+    // So that idle connections to a machine that died are closed before a request uses them.
     keepAlive: true,
     keepAliveInitialDelay: 1_000,
   };
   if (url.protocol !== 'https:') return (onread) => connectTcp({ ...to, onread });
   const secureContext = createSecureContext({ ca });
   const host = bare(url.hostname);
-  // No name is sent along with an address; the certificate has to be for the address then.
+  // No server name is sent for an IP address; the certificate must then be for that address.
   const servername = serverName ?? (isIP(host) === 0 ? host : '');
-  /** Lets the next connection do without a whole handshake. */
+  /** Lets the next connection skip a full handshake. */
   let session: Buffer | undefined;
   return (onread) => {
     // @types/node lacks some of these for TLS.

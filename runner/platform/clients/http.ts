@@ -8,14 +8,14 @@ import { httpSender } from './http-sender.ts';
 import type { Patterns } from './patterns.ts';
 import type { Sender } from './request-outcome.ts';
 
-/** As for etcd: a bundle of every authority there is has a few hundred kilobytes. */
+/** A bundle of every CA is a few hundred kilobytes. */
 const certificatesLimitBytes = 4 * 1024 * 1024;
 
 export interface HttpClient {
   /**
-   * What sends requests of this kind, over connections of its own. Whoever asked for it closes it.
+   * A sender for requests of this kind, with its own connections. The caller closes it.
    *
-   * @param hears whether it tells each answer, and not only what became of it
+   * @param hears whether it reports each response, not just its outcome
    */
   sender(spec: RequestSpec, hears?: boolean): Sender;
 }
@@ -28,7 +28,7 @@ export interface HttpClientOptions {
 }
 
 /**
- * Sends requests to whom the environment lists, and to nobody else: the guard has refused others before.
+ * Sends requests only to hosts that the environment lists: the guard has already refused any others.
  *
  * @throws ExpectedError when the certificates can't be read
  */

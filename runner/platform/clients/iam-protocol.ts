@@ -3,13 +3,13 @@ import { partition } from '@aws-sdk/core/client';
 import type { makeBuilder } from '@smithy/core/client';
 
 /**
- * IAM speaks as STS does. The SDK's own client for it is 6 MB, for a few calls: so the client of STS is told IAM's address, and the
- * calls are described by the same schemas as in the SDK's clients.
+ * IAM uses the same protocol as STS. The SDK's IAM client is 6 MB, and we need only a few calls, so the STS client is given IAM's address, and the
+ * calls are described with the same schemas as in the SDK's clients.
  *
  * @param region where the rest of the platform is
  */
 export function iamConfig(region: string) {
-  // The SDK tells of the region, and its types don't.
+  // The SDK returns this region, but its types omit it.
   const { name, dnsSuffix, implicitGlobalRegion } = partition(region) as ReturnType<typeof partition> & { readonly implicitGlobalRegion: string };
   const { host, signingRegion } = homes[name] ?? { host: `iam.${implicitGlobalRegion}.${dnsSuffix}`, signingRegion: implicitGlobalRegion };
   // In GovCloud the ordinary host is the FIPS host; two isolated partitions have their region in it.
@@ -21,14 +21,14 @@ export function iamConfig(region: string) {
       url: new URL(Endpoint ?? `https://${UseFIPS ? fipsHost : host}`),
       properties: { authSchemes: [{ name: 'sigv4', signingName: 'iam', signingRegion, properties: {} }] },
     }),
-    // That of STS looks for the address of STS first.
+    // The STS client's own provider would look up the STS endpoint first.
     httpAuthSchemeProvider: () => [
       { schemeId: 'aws.auth#sigv4', signingProperties: { name: 'iam', region: signingRegion }, propertiesExtractor: (config, context) => ({ signingProperties: { config, context } }) },
     ],
   } satisfies STSClientConfig;
 }
 
-/** Each partition of AWS has one IAM. Those that aren't where its rule would have them. */
+/** Each AWS partition has one IAM. These are the ones that don't follow the usual naming rule. */
 const homes: Readonly<Record<string, { readonly host: string; readonly signingRegion: string } | undefined>> = {
   aws: { host: 'iam.amazonaws.com', signingRegion: 'us-east-1' },
   'aws-cn': { host: 'iam.cn-north-1.amazonaws.com.cn', signingRegion: 'cn-north-1' },
@@ -39,7 +39,7 @@ const namespace = 'com.amazonaws.iam';
 
 type Page = { readonly Marker?: string | undefined };
 type Schema = Parameters<ReturnType<typeof makeBuilder>>[3][4];
-/** Smithy's numbers for what a member is. */
+/** Smithy's type codes for members. */
 const text = 0;
 const flag = 2;
 const texts = 64;
@@ -103,7 +103,7 @@ const simulation: readonly [input: Schema, output: Schema] = [
 
 const role = structure('Role', { Arn: text, RoleName: text, AssumeRolePolicyDocument: text });
 
-/** Calls that tell of roles and their policies, by what they take and what they give. */
+/** The calls that read roles and their policies, with their input and output. */
 const ofRoles = {
   GetRole: [{ RoleName: text }, { Role: role }],
   GetInstanceProfile: [{ InstanceProfileName: text }, { InstanceProfile: structure('InstanceProfile', { Roles: listOf(role) }) }],
@@ -119,7 +119,7 @@ interface Role {
   readonly AssumeRolePolicyDocument?: string;
 }
 
-/** The commands for IAM, as other packages of the SDK have them. */
+/** The IAM commands, in the same form as in the SDK's other packages. */
 export function iamCommands(build: typeof makeBuilder, endpoints: Parameters<typeof makeBuilder>[3]) {
   const command = build<STSClientResolvedConfig, object, { $metadata: object }>({ Endpoint: { type: 'builtInParams', name: 'endpoint' } }, 'AWSIdentityManagementV20100508', 'IAMClient', endpoints);
   const named = <Input extends object, Output extends object>(name: string, [input, output]: readonly [Schema, Schema]) => command<Input, Output & { $metadata: object }>({}, () => [], name, [9, namespace, name, 0, input, output]);

@@ -11,27 +11,27 @@ export interface SimulatedCalls {
   readonly actions: readonly string[];
   /** ARNs, or `*`. */
   readonly resources: readonly string[];
-  /** What conditions may ask for, by its key, such as `aws:ResourceTag/role`. The simulator knows nothing of resources by itself. */
+  /** Condition values by key, such as `aws:ResourceTag/role`. The simulator knows nothing about resources by itself. */
   readonly context: Readonly<Record<string, string | boolean | readonly string[]>>;
 }
 
 export interface SimulatedRight {
   readonly action: string;
   readonly isAllowed: boolean;
-  /** What denies it, where that isn't for want of a policy that allows it. */
+  /** What denies it, if the cause isn't simply that no policy allows it. */
   readonly deniedBy?: 'organization' | 'boundary';
-  /** Condition keys that some policy asks for and that the question didn't tell. */
+  /** Condition keys that a policy uses and that the request didn't supply. */
   readonly missing: readonly string[];
 }
 
-/** What machines may do by their instance profile. Policies are as they were parsed. */
+/** What machines may do through their instance profile. Policies are parsed JSON. */
 export interface MachineRole {
   readonly name: string;
-  /** Who may take it on. */
+  /** Who may assume it. */
   readonly trust: unknown;
-  /** Those that are a part of it, by name. */
+  /** Its inline policies, by name. */
   readonly inline: Readonly<Record<string, unknown>>;
-  /** The versions of those that are attached, by ARN: a version never changes. */
+  /** The versions of its attached policies, by ARN: a version never changes. */
   readonly attached: Readonly<Record<string, string>>;
 }
 
@@ -46,7 +46,7 @@ export interface IamClient {
   /** The ARN of a role, which names its path. */
   roleArn(name: string, signal?: AbortSignal): Promise<string>;
   /**
-   * Asks AWS's policy simulator. It knows policies, boundaries and those of the organization, but not those of a session or of a resource.
+   * Asks AWS's policy simulator. It considers identity policies, boundaries and organization policies, but not session or resource policies.
    *
    * @param principal the ARN of a user or role
    */
@@ -54,7 +54,7 @@ export interface IamClient {
   close(): void;
 }
 
-/** IAM gives policies in the way of addresses. */
+/** IAM returns policies URL-encoded. */
 function parsed(document = ''): unknown {
   return JSON.parse(decodeURIComponent(document));
 }
@@ -81,7 +81,7 @@ export async function connectIam(aws: AwsEnvironment, hooks: AwsHooks): Promise<
       );
       if (!role) return undefined;
       const { RoleName } = role;
-      // IAM throttles soon: one call after another. It may end any page early.
+      // IAM throttles quickly, so make one call at a time. It may truncate any page early.
       const PolicyNames = await allPages(async (Marker) => {
         const page = await calling(aws, 'ListRolePolicies', signal, client.send(new ofRoles.ListRolePoliciesCommand({ RoleName, Marker }), options));
         return { found: page.PolicyNames ?? [], next: page.Marker };

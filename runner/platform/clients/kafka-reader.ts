@@ -2,7 +2,7 @@ import { findErrorBy, ListOffsetTimestamps, type Consumer } from '@platformatic/
 import type { Clock } from '../../core/index.ts';
 
 export interface FollowInput {
-  /** Joins no group: how far it has read is kept here. */
+  /** Joins no group: its offsets are tracked here. */
   readonly consumer: Consumer<Buffer, Buffer, Buffer, Buffer>;
   readonly topic: string;
   /** The next offset of each partition. */
@@ -17,14 +17,14 @@ type Batches = NonNullable<Awaited<ReturnType<FollowInput['consumer']['fetch']>>
 const waitMs = 500;
 const againMs = 100;
 const mostBytes = 4 * 1024 * 1024;
-/** Marks a batch that tells of a transaction and holds no events. */
+/** Marks a transaction control batch, which holds no events. */
 const control = 0b10_0000;
 
 /**
- * Reads a topic from the leaders of its partitions, with one question at a time to each broker: it answers those of one connection one
- * after another. Goes on where it was when another one leads.
+ * Reads a topic from its partition leaders, with one request at a time per broker, since a broker answers a connection's requests in order. Resumes
+ * where it left off when the leader changes.
  *
- * @returns ends it
+ * @returns a function that stops reading
  */
 export function followTopic({ consumer, topic, from, arrived, clock }: FollowInput): () => Promise<void> {
   const next = new Map(from);
@@ -82,7 +82,7 @@ export function followTopic({ consumer, topic, from, arrived, clock }: FollowInp
     for (const { firstOffset, lastOffsetDelta, attributes, records } of batches) {
       const position = next.get(partition)!;
       for (const { offsetDelta, value } of (attributes & control) === 0 ? records : []) {
-        // A batch comes whole, also when its first events were read before.
+        // A batch arrives whole, even if its first events were already read.
         if (firstOffset + BigInt(offsetDelta) >= position && value) arrived(value.toString());
       }
       const behind = firstOffset + BigInt(lastOffsetDelta) + 1n;
@@ -90,7 +90,7 @@ export function followTopic({ consumer, topic, from, arrived, clock }: FollowInp
     }
   }
 
-  /** What was read may have been cut off since by a leader that lacked it, or deleted with age. */
+  /** What was read may since have been truncated by a leader that lacked it, or deleted by retention. */
   async function backIntoLog(): Promise<void> {
     const [first, end] = await Promise.all([ListOffsetTimestamps.EARLIEST, ListOffsetTimestamps.LATEST].map((timestamp) => consumer.listOffsets({ topics: [topic], timestamp })));
     for (const [partition, position] of next) {

@@ -5,9 +5,9 @@ import type { KeptTopic, KeptTopics } from './event-log.ts';
 const fewestInSync = 'min.insync.replicas';
 
 /**
- * The topics of such names. Events are acknowledged once all copies that are in sync have them, and refused where these are too few.
+ * The topics that match the patterns. Events are acknowledged once all in-sync replicas have them, and refused if there are too few.
  *
- * @throws ExpectedError when the brokers don't tell
+ * @throws ExpectedError when the brokers don't report them
  */
 export async function keptTopics(admin: Pick<Admin, 'listTopics' | 'metadata' | 'describeConfigs'>, patterns: readonly string[] | undefined): Promise<KeptTopics> {
   try {
@@ -21,7 +21,7 @@ export async function keptTopics(admin: Pick<Admin, 'listTopics' | 'metadata' | 
         if (partitions.length === 0) return [];
         const copies = Math.max(...partitions.map(({ replicas }) => replicas.length));
         if (fewest instanceof Error) return [{ kind: 'topic', name, copies, needs: 0, inSync: [], silence: `${fewestInSync}: ${fewest.message}` }];
-        // Brokers that know no such setting want a majority.
+        // Brokers without this setting require a majority.
         const needs = Number(fewest.get(name) ?? Math.floor(copies / 2) + 1);
         const inSync = new Map(partitions.map(({ isr }) => isr.map(brokerName).sort()).map((some) => [some.join(), some]));
         return [{ kind: 'topic', name, copies, needs, inSync: [...inSync.values()], subject: name }];
@@ -29,7 +29,7 @@ export async function keptTopics(admin: Pick<Admin, 'listTopics' | 'metadata' | 
       brokers: [...brokers].map(([id, { host, rack }]) => ({ name: brokerName(id), hosts: [host], ...(rack ? { rack } : {}) })),
     };
   } catch (error) {
-    throw new ExpectedError(`Kafka does not tell who keeps its topics: ${messageOf(error)}`, undefined, { cause: error });
+    throw new ExpectedError(`Kafka did not report the replicas of its topics: ${messageOf(error)}`, undefined, { cause: error });
   }
 }
 
@@ -37,7 +37,7 @@ function brokerName(id: number): string {
   return `broker ${id}`;
 }
 
-/** Of each topic, how many copies have to be in sync; or why that is not told, which takes a right of its own. */
+/** Each topic's minimum of in-sync replicas; or why it can't be read, since that needs a separate permission. */
 async function settingsOf(names: readonly string[], admin: Pick<Admin, 'describeConfigs'>): Promise<ReadonlyMap<string, string | null | undefined> | Error> {
   try {
     const settings = await admin.describeConfigs({ resources: names.map((resourceName) => ({ resourceType: ConfigResourceTypes.TOPIC, resourceName, configurationKeys: [fewestInSync] })) });

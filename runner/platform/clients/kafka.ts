@@ -12,14 +12,14 @@ type Connection = Pick<ConsumerOptions<string, string, string, string>, 'bootstr
 
 const dialTimeoutMs = 3_000;
 const askTimeoutMs = 2_000;
-/** A broker that was lost is no leader any more soon after. */
+/** A lost broker loses its leadership soon afterwards. */
 const metadataMaxAgeMs = 1_000;
 const mechanisms = { plain: 'PLAIN', 'scram-sha-256': 'SCRAM-SHA-256', 'scram-sha-512': 'SCRAM-SHA-512', 'aws-iam': 'OAUTHBEARER' } as const;
 
 /**
- * Kafka, from version 3.5 on, and what speaks its protocol. Events are acknowledged once all replicas in sync have them.
+ * Kafka 3.5 or later, or anything that speaks its protocol. Events are acknowledged once all in-sync replicas have them.
  *
- * @param token makes the token by which MSK knows an IAM identity
+ * @param token creates the token that proves an IAM identity to MSK
  * @throws ExpectedError when no broker can be reached
  */
 export async function connectKafka(settings: KafkaSettings, { name, clock, token }: { readonly name: string; readonly clock: Clock; readonly token: () => Promise<string> }): Promise<EventLog> {
@@ -53,7 +53,7 @@ export async function connectKafka(settings: KafkaSettings, { name, clock, token
     publish({ topic, key, text }, done) {
       producer.send({ messages: [{ topic, key, value: text }] }, (error) => {
         if (!error) return done();
-        // Whoever leads the partition now is looked up before the next one is sent.
+        // So that the partition's current leader is looked up before the next send.
         producer.clearMetadata();
         done(failureOf(error));
       });
@@ -63,15 +63,15 @@ export async function connectKafka(settings: KafkaSettings, { name, clock, token
       const consumer = new Consumer({ ...common, groupId: 'firedrill' });
       return followTopic({ consumer, topic, from: await offsetsOf(topic, partitions, 'LATEST'), arrived, clock });
     },
-    // Events of one key are in one partition, which a group processes in their order.
+    // Events with the same key are in one partition, which a group processes in order.
     inHand: async () => 0,
     async backlog(topic, group) {
       const partitions = await partitionsOf(topic);
       const [found] = await admin.listConsumerGroupOffsets({ groups: [{ groupId: group, topics: [{ name: topic, partitionIndexes: partitions }] }] });
       const committed = new Map(found?.topics[0]?.partitions.flatMap(({ partitionIndex, committedOffset }) => (committedOffset >= 0n ? [[partitionIndex, committedOffset]] : [])));
-      if (committed.size === 0) throw new ExpectedError(`group ${group} of Kafka has never processed anything of topic ${topic}`);
+      if (committed.size === 0) throw new ExpectedError(`Kafka group ${group} has never processed anything from topic ${topic}`);
       const ends = await offsetsOf(topic, partitions, 'LATEST');
-      // Where the group begins there is its own setting, which no broker knows: at the first event, if it is to miss none.
+      // Where a group starts in such a partition is a client setting that no broker knows; assume the first event, so that it misses none.
       const begins = await offsetsOf(topic, partitions.filter((partition) => !committed.has(partition)), 'EARLIEST');
       return partitions.reduce((sum, partition) => sum + Math.max(0, Number(ends.get(partition)! - (committed.get(partition) ?? begins.get(partition)!))), 0);
     },
@@ -94,7 +94,7 @@ async function connectionOf({ brokers, tls, sasl }: KafkaSettings, clientId: str
   };
 }
 
-/** What was sent and not answered may have been stored. */
+/** An event that was sent but not acknowledged may still have been stored. */
 function failureOf(error: Error): FailureKind {
   if (findErrorBy(error, 'code', 'PLT_KFK_TIMEOUT')) return 'timeout';
   if (findErrorBy(error, 'code', 'ECONNREFUSED')) return 'unreachable';

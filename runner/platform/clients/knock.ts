@@ -1,7 +1,7 @@
 import { connect } from 'node:net';
 
 /**
- * Opens a TCP connection and closes it again: tells, for next to nothing, whether somebody is there.
+ * Opens a TCP connection and closes it again: a very cheap check that something is listening.
  *
  * @throws the socket's error; the signal's reason
  */

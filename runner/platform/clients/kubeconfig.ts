@@ -5,20 +5,20 @@ import { FileRefused, readText } from '../../../scenarios/read-file.ts';
 import { slipAt } from '../../../scenarios/yaml-slips.ts';
 import { ExpectedError, messageOf } from '../../core/index.ts';
 
-/** That of somebody with hundreds of clusters is below one. */
+/** Even one with hundreds of clusters is under a megabyte. */
 const sizeLimitBytes = 4 * 1024 * 1024;
 
-/** A mapping in a kubeconfig. What it gives has the type that Kubernetes wants, or is refused by file, line and key. */
+/** A mapping in a kubeconfig. Its values have the type that Kubernetes expects, or are refused with file, line and key. */
 export interface Entry {
-  /** Undefined when left out or empty, which mean the same there. */
+  /** Undefined if missing or empty, which mean the same in a kubeconfig. */
   text(key: string): string | undefined;
   flag(key: string): boolean;
   texts(key: string): readonly string[];
   entry(key: string): Entry | undefined;
   entries(key: string): readonly Entry[];
-  /** Paths begin in the folder of the file. */
+  /** Paths are relative to the file's folder. */
   path(key: string): string | undefined;
-  /** As it stands there, for others to read. */
+  /** The value as written, to pass on to others. */
   raw(key: string): unknown;
   keys(): readonly string[];
   /** An error that names this key. */
@@ -26,17 +26,17 @@ export interface Entry {
   readonly folder: string;
 }
 
-/** Of clusters, users and contexts: each by its name. Of two files that have the same name, the first counts, whole. */
+/** Clusters, users and contexts, by name. If two files use the same name, the first entry wins, without merging. */
 export interface Kubeconfig extends Readonly<Record<'clusters' | 'users' | 'contexts', ReadonlyMap<string, Entry>>> {
-  /** Of the first file that names one. */
+  /** From the first file that sets one. */
   readonly currentContext: string | undefined;
 }
 
 /**
  * Reads one kubeconfig, or several as `KUBECONFIG` lists them, merged as kubectl does.
  *
- * @param remedy what to check when they can't be read; nothing where the user has just named them
- * @throws ExpectedError when one can't be read, or none of several is there
+ * @param remedy what to check when they can't be read; empty if the user has just named them
+ * @throws ExpectedError when one can't be read, or none of several exists
  */
 export async function readKubeconfig(paths: string, remedy = '; check kubernetes.kubeconfig in the environment file'): Promise<Kubeconfig> {
   const files = filesOf(paths);
@@ -55,17 +55,17 @@ export async function readKubeconfig(paths: string, remedy = '; check kubernetes
       }
     }
   }
-  if (read === 0) throw new ExpectedError(`none of the kubeconfigs ${paths} is there${remedy}`);
+  if (read === 0) throw new ExpectedError(`none of the kubeconfigs ${paths} exists${remedy}`);
   return { ...merged, currentContext };
 }
 
-/** A colon parts files, but for one file that has it in its name. */
+/** Colons separate files, unless a single file has one in its name. */
 export function filesOf(paths: string): readonly string[] {
   const files = paths.split(delimiter).filter((path) => path !== '');
   return files.length < 2 || existsSync(paths) ? [paths] : files;
 }
 
-/** @returns undefined for one of several that is not there, which kubectl passes over */
+/** @returns undefined if one of several is missing, which kubectl ignores */
 async function readOne(file: string, isOneOfSeveral: boolean, remedy: string): Promise<Entry | undefined> {
   let text: string;
   try {
@@ -78,7 +78,7 @@ async function readOne(file: string, isOneOfSeveral: boolean, remedy: string): P
   const lines = new LineCounter();
   const document = parseDocument(text, { merge: true, lineCounter: lines, logLevel: 'silent' });
   const [error] = document.errors;
-  // The parser's message quotes the lines around, tokens and all.
+  // The parser's message quotes the surrounding lines, including any tokens.
   const says = error && slipAt(text, error.pos[0], true)?.text;
   if (error) throw new ExpectedError(`${file} is not a kubeconfig: line ${lines.linePos(error.pos[0]).line} is not YAML${says === undefined ? '' : `: ${says}`}`);
   if (document.contents !== null && !isMap(document.contents) && !(isScalar(document.contents) && document.contents.value === null)) {
@@ -100,7 +100,7 @@ interface Place {
   readonly file: string;
   readonly document: Document;
   readonly lines: LineCounter;
-  /** For the parser, and as people read it. */
+  /** The path for the parser, and for display. */
   readonly path: readonly (string | number)[];
   readonly says: string;
 }
@@ -111,11 +111,11 @@ function entryOf(mapping: Mapping, place: Place): Entry {
     const range = (place.document.getIn([...place.path, key], true) as { range?: [number] } | undefined)?.range;
     return new ExpectedError(`${place.file}${range ? `:${place.lines.linePos(range[0]).line}` : ''}: ${at(key)} ${says}`);
   };
-  /** @throws ExpectedError for anything but a text; its value may be a secret, and is not shown */
+  /** @throws ExpectedError for anything but a string; its value may be a secret, and is not shown */
   const textIn = (value: unknown, key: string): string | undefined => {
     if (value === undefined || value === null || value === '') return undefined;
     if (typeof value === 'string') return value;
-    throw wrong(key, typeof value === 'object' ? 'has to be a text' : `is read as a ${typeof value}, and has to be a text: put it in quotes`);
+    throw wrong(key, typeof value === 'object' ? 'has to be a string' : `is read as a ${typeof value}, but has to be a string: put it in quotes`);
   };
   const listIn = (key: string): readonly unknown[] => {
     const value = mapping[key] ?? [];
@@ -124,7 +124,7 @@ function entryOf(mapping: Mapping, place: Place): Entry {
   };
   const inner = (value: unknown, key: string, path: readonly (string | number)[], says: string): Entry => {
     if (typeof value === 'object' && value !== null && !Array.isArray(value)) return entryOf(value as Mapping, { ...place, path, says });
-    throw wrong(key, 'has to have keys and values');
+    throw wrong(key, 'has to be a mapping');
   };
   const self: Entry = {
     folder: dirname(place.file),

@@ -11,7 +11,7 @@ export async function certificatesOf(config: KubeConfig, signal: AbortSignal): P
   const { protocol, host } = new URL(config.getCurrentCluster()!.server);
   if (protocol !== 'https:') return [];
   const user = config.getCurrentUser();
-  // What a plugin gives is renewed by itself, often each hour.
+  // A plugin's certificate renews itself, often every hour.
   const isWritten = Boolean(user?.certData ?? user?.certFile);
   return onConnection(config, signal, (socket) => seenOn(socket, host, ['api-server', isWritten ? 'kubeconfig' : undefined]));
 }
@@ -25,7 +25,7 @@ export async function whyServerUntrusted(config: KubeConfig, nowMs: number, sign
   }
 }
 
-/** An API server takes any certificate in the handshake, and answers 401 without a reason. Undefined where a token is shown as well. */
+/** An API server accepts any certificate in the handshake, then answers 401 without a reason. Undefined if a token is sent as well. */
 export async function whyUserRefused(config: KubeConfig, nowMs: number): Promise<string | undefined> {
   const options: RequestOptions = {};
   await config.applyToHTTPSOptions(options);
@@ -33,8 +33,8 @@ export async function whyUserRefused(config: KubeConfig, nowMs: number): Promise
 }
 
 /**
- * Looks at a connection that goes the same way as all requests, proxies included. A certificate that has expired must be seen as well, so
- * nobody verifies them here. That is safe as long as nothing is sent that is worth anything: no token, no question but for the version.
+ * Inspects a connection that takes the same route as all requests, including proxies. It skips verification, since an expired certificate must be
+ * seen too. That is safe as long as nothing of value is sent: no token, and no request except for the version.
  */
 async function onConnection<T>(config: KubeConfig, signal: AbortSignal, look: (socket: TLSSocket) => T): Promise<T> {
   const { hostname, port } = new URL(config.getCurrentCluster()!.server);

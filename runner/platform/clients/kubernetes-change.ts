@@ -3,30 +3,30 @@ import type { Clock } from '../../core/index.ts';
 import { done, presentAct, type Change } from '../changes.ts';
 import { inFewWords, KubernetesFailure, type KubernetesCall } from './kubernetes-failure.ts';
 
-/** The header by which the audit log's id of a call is given and told. */
+/** The header that carries a call's audit log id, in both directions. */
 export const auditHeader = 'Audit-ID';
 
-/** The id that a call has in the audit log: ours, which the API server takes over unless something on the way gave it another. */
+/** A call's id in the audit log: ours, which the API server adopts unless something in between replaced it. */
 export interface AuditId {
   id: string;
 }
 
-/** What of a request tells whether it changes something. */
+/** The parts of a request that decide whether it changes something. */
 interface MaybeChange extends KubernetesCall {
   readonly method?: string;
   readonly query?: Readonly<Record<string, unknown>>;
   readonly isProbing?: true;
 }
 
-/** Reviews are questions with a body, and dry runs keep nothing. */
+/** Reviews are queries with a body, and dry runs store nothing. */
 export function isChange({ method = 'GET', resource, query, isProbing }: MaybeChange): boolean {
   return method !== 'GET' && !/^selfsubject\w*reviews$/.test(resource) && query?.['dryRun'] === undefined && !isProbing;
 }
 
 /**
- * Makes a call that changes something under an id of its own, and tells how it went.
+ * Makes a mutating call with its own audit id, and reports the outcome.
  *
- * @param make makes it; puts the id in its place when the answer names another
+ * @param make makes the call; replaces the id if the response names a different one
  */
 export async function toldOf<T>(
   { verb, resource, namespace, name }: KubernetesCall,

@@ -17,19 +17,19 @@ export interface KubernetesObject {
 
 /** Calls that read and change single objects of any kind. */
 export interface KubernetesChanges {
-  /** Undefined when it isn't there. */
+  /** Undefined if it doesn't exist. */
   find<T extends KubernetesObject>(ref: ObjectRef, options?: CallOptions): Promise<T | undefined>;
-  /** All objects of a kind, page by page: what `keep` makes of each, nothing of those where that is undefined. */
+  /** All objects of a kind, page by page, mapped by `keep`; those for which it returns undefined are dropped. */
   all<T extends KubernetesObject, Kept>(resource: Resource, scope: Scope, keep: (object: T) => Kept | undefined, options?: CallOptions): Promise<readonly Kept[]>;
   /**
-   * A merge patch: what is null is removed. A uid or a resourceVersion in its metadata must still be the object's.
+   * A merge patch: null values are removed. A uid or a resourceVersion in its metadata must still be the object's.
    *
    * @throws KubernetesFailure: a conflict when it isn't
    */
   merge<T extends KubernetesObject>(ref: ObjectRef, patch: object, options?: CallOptions & { readonly dryRun?: boolean }): Promise<T>;
-  /** @throws KubernetesFailure: 409 when there is one of this name */
+  /** @throws KubernetesFailure: 409 if one with this name exists */
   create<T extends KubernetesObject>(resource: Resource, namespace: string | undefined, object: object, options?: CallOptions): Promise<T>;
-  /** Deletes this very object; one that is gone is fine. */
+  /** Deletes exactly this object; it is fine if it is already gone. */
   remove(ref: ObjectRef, uid: string, options?: CallOptions): Promise<void>;
 }
 

@@ -8,16 +8,16 @@ export interface ObjectVersion {
   readonly version: string;
 }
 
-/** What a list said of a collection, besides what a watch said. */
+/** A collection according to a list, to compare with a watch. */
 export interface Snapshot {
-  /** The list's resourceVersion: it shows all that had happened up to there. */
+  /** The list's resourceVersion: it reflects everything up to that point. */
   readonly version: string;
   readonly objects: readonly ObjectVersion[];
-  /** These are all objects that there are. */
+  /** Whether these are all of the objects. */
   readonly complete: boolean;
 }
 
-/** Names and versions are all that a check looks at. Servers that don't know it send whole objects. */
+/** A check needs only names and versions. Servers that don't support this format send whole objects. */
 const metadataOnly = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json';
 
 interface RawObject {
@@ -26,7 +26,7 @@ interface RawObject {
 
 interface RawList {
   readonly metadata: { readonly resourceVersion: string; readonly continue?: string };
-  /** Null where there are none, as API servers write an empty list of metadata. */
+  /** Null if there are none: that is how API servers write an empty metadata list. */
   readonly items: readonly RawObject[] | null;
 }
 
@@ -49,17 +49,17 @@ export async function snapshotOf(api: Pick<KubernetesConnection, 'request'>, sco
 }
 
 /**
- * Whether a watch has delivered all that a list shows. A watch delivers in order, so one that has delivered something
- * newer than the list has delivered what went before, too; it may be ahead of the list, never behind.
+ * Whether a watch has delivered everything that a list shows. A watch delivers in order, so once it has delivered something newer than the list, it
+ * has delivered everything before that too. It may be ahead of the list, never behind.
  *
- * @param heard the newest resourceVersion that the watch has told of, bookmarks included
+ * @param heard the newest resourceVersion that the watch has delivered, bookmarks included
  */
 export function isAsNewAs(snapshot: Snapshot, items: ReadonlyMap<string, ObjectVersion>, heard: string): boolean {
   const listed = new Set<string>();
   for (const { uid, version } of snapshot.objects) {
     listed.add(uid);
     const known = items.get(uid);
-    // What is not known may have been deleted since the list was made.
+    // An unknown object may have been deleted since the list was made.
     if (known ? isNewer(version, known.version) : isNewer(snapshot.version, heard)) return false;
   }
   if (!snapshot.complete) return true;
@@ -71,8 +71,8 @@ export function isAsNewAs(snapshot: Snapshot, items: ReadonlyMap<string, ObjectV
 }
 
 /**
- * Whether one resourceVersion is later than another. Those of one collection can be compared as numbers: they are etcd's
- * revisions. Where they are not numbers, another one counts as newer, so that nothing is believed too early.
+ * Whether one resourceVersion is later than another. Within a collection they compare as numbers, since they are etcd revisions. If they aren't
+ * numbers, any different one counts as newer, so that nothing is trusted too early.
  */
 export function isNewer(version: string, than: string): boolean {
   const [a, b] = [Number(version), Number(than)];

@@ -19,33 +19,33 @@ export interface KubeconfigOptions {
   /** Hides the secrets of its user from now on. */
   readonly mask: Mask;
   readonly clock: Clock;
-  /** Those of this process: for plugins, proxies, and where the API server of a pod's own cluster is. */
+  /** This process's variables: for plugins, proxies, and the in-cluster API server address. */
   readonly variables: Variables;
 }
 
 export interface LoadedKubeconfig {
   /** Its current context is the environment's. */
   readonly config: KubeConfig;
-  /** Undefined where nobody renews them. */
+  /** Undefined if the credentials are static. */
   readonly credentials: CredentialSource | undefined;
 }
 
 type Cluster = NonNullable<ReturnType<KubeConfig['getCurrentCluster']>>;
 
-/** What the library does not know of a user. */
+/** A user, with the settings that the library doesn't support. */
 interface Login {
   readonly user: User;
   readonly plugin?: CredentialPlugin | undefined;
   readonly tokenFile?: string | undefined;
-  /** The token that is written out beside such a file, for as long as that can't be read. */
+  /** The inline token given alongside that file, used while the file can't be read. */
   readonly spareToken?: string | undefined;
   readonly impersonation: Readonly<Record<string, string>>;
 }
 
 /**
- * Reads the kubeconfig and takes the environment's context of it, whatever its current one is, as kubectl would.
+ * Reads the kubeconfig and selects the environment's context, regardless of the current one, as kubectl would.
  *
- * @throws ExpectedError by file, line and key for what can't be taken
+ * @throws ExpectedError with file, line and key for anything invalid
  */
 export async function loadKubeconfig({ kubeconfig, context }: KubernetesEnvironment, { KubeConfig: Config }: Pick<KubernetesLibrary, 'KubeConfig'>, { mask, clock, variables }: KubeconfigOptions): Promise<LoadedKubeconfig> {
   const { cluster, login } = kubeconfig === inCluster ? ofThisPod(variables) : await chosen(kubeconfig, context, clock.wall());
@@ -65,7 +65,7 @@ export async function loadKubeconfig({ kubeconfig, context }: KubernetesEnvironm
     async applyAuthentication({ certData, certFile }, options) {
       const { token, cert, key } = (await credentials?.get()) ?? {};
       options.headers = { ...options.headers, ...login.impersonation, ...(token === undefined ? {} : { Authorization: `Bearer ${token}` }) };
-      // Those that the kubeconfig itself has go first.
+      // The kubeconfig's own certificate takes precedence.
       if (cert !== undefined && !certData && !certFile) Object.assign(options, { cert, key });
     },
   });
@@ -73,7 +73,7 @@ export async function loadKubeconfig({ kubeconfig, context }: KubernetesEnvironm
   return { config, credentials };
 }
 
-/** The user that a context names, as far as it is written out in the kubeconfig; undefined where others renew what it shows, or it has a password. */
+/** A context's user, if its credentials are static in the kubeconfig; undefined if something else renews them, or it has a password. */
 export async function writtenLogin(kubeconfig: string, context: string): Promise<Pick<User, 'token' | 'certData' | 'certFile'> | undefined> {
   const { user, plugin, tokenFile } = (await chosen(kubeconfig, context, 0)).login;
   return plugin || tokenFile !== undefined || user.authProvider || user.username !== undefined ? undefined : user;
@@ -88,10 +88,10 @@ async function chosen(kubeconfig: string, context: string, nowMs: number): Promi
   const clusterName = at?.text('cluster');
   if (clusterName === undefined) throw named.wrong('context', 'names no cluster');
   const cluster = clusters.get(clusterName);
-  if (!cluster) throw new ExpectedError(`context ${context} of ${kubeconfig} names cluster ${clusterName}, which is not in it`);
+  if (!cluster) throw new ExpectedError(`context ${context} of ${kubeconfig} names cluster ${clusterName}, which that file does not define`);
   const userName = at?.text('user');
   const user = userName === undefined ? undefined : users.get(userName);
-  if (userName !== undefined && !user) throw new ExpectedError(`context ${context} of ${kubeconfig} names user ${userName}, who is not in it`);
+  if (userName !== undefined && !user) throw new ExpectedError(`context ${context} of ${kubeconfig} names user ${userName}, which that file does not define`);
   const server = await clusterOf(clusterName, cluster);
   return { cluster: server, login: await loginOf(userName ?? 'nobody', user?.entry('user'), () => told(cluster.entry('cluster')!, server), nowMs) };
 }
@@ -107,10 +107,10 @@ async function clusterOf(name: string, named: Entry): Promise<Cluster> {
   if (!server || !/^https?:$/.test(server.protocol)) throw entry.wrong('server', 'is not an address; give one such as https://api.example.com:6443');
   // The library would refuse each request.
   if (server.protocol === 'http:' && !skipTLSVerify) {
-    throw entry.wrong('server', `is asked without TLS (${server.origin}); give an https address, or insecure-skip-tls-verify: true where that is meant`);
+    throw entry.wrong('server', `does not use TLS (${server.origin}); give an https address, or insecure-skip-tls-verify: true if that is intended`);
   }
   const proxyUrl = entry.text('proxy-url');
-  if (proxyUrl !== undefined && !isProxy(proxyUrl)) throw entry.wrong('proxy-url', 'is no proxy that can be used; give one such as http://proxy.example.com:3128 or socks5://…');
+  if (proxyUrl !== undefined && !isProxy(proxyUrl)) throw entry.wrong('proxy-url', 'is not a usable proxy; give one such as http://proxy.example.com:3128 or socks5://…');
   const tlsServerName = entry.text('tls-server-name');
   return {
     name,
@@ -124,8 +124,8 @@ async function clusterOf(name: string, named: Entry): Promise<Cluster> {
 }
 
 /**
- * Why nobody checks who answers there. A `tls-server-name` is no reason: the certificate is verified for that name then. Plain
- * http to this machine, as to `kubectl proxy`, isn't either, unless a proxy takes it elsewhere.
+ * Why the server's identity isn't verified. A `tls-server-name` is fine: the certificate is verified against that name. So is plain http to this
+ * machine, as with `kubectl proxy`, unless a proxy takes it elsewhere.
  */
 export function whyUnverified({ server, skipTLSVerify, proxyUrl }: Cluster): string | undefined {
   const url = new URL(server);
@@ -133,7 +133,7 @@ export function whyUnverified({ server, skipTLSVerify, proxyUrl }: Cluster): str
   return skipTLSVerify ? 'says insecure-skip-tls-verify: true' : undefined;
 }
 
-/** What a plugin with `provideClusterInfo` is told. */
+/** The information passed to a plugin with `provideClusterInfo`. */
 async function told(entry: Entry, { server, skipTLSVerify, caData, caFile, tlsServerName, proxyUrl }: Cluster): Promise<object> {
   const ca = caData ?? (caFile && (await readWhole(caFile, pemLimitBytes)).toString('base64'));
   const own = entry.entries('extensions').find((one) => one.text('name') === 'client.authentication.k8s.io/exec');
@@ -141,23 +141,23 @@ async function told(entry: Entry, { server, skipTLSVerify, caData, caFile, tlsSe
   return Object.fromEntries(Object.entries(facts).filter(([, value]) => value !== undefined));
 }
 
-/** Those of the clouds are of old kubeconfigs, and kubectl takes them no more, as a plugin does their work; their tokens are as good as any while they last. */
+/** The cloud auth providers of old kubeconfigs. kubectl has replaced them with plugins, but their tokens work until they expire. */
 const plugins: Readonly<Record<string, string>> = {
-  gcp: 'install gke-gcloud-auth-plugin, and make the kubeconfig anew: gcloud container clusters get-credentials',
+  gcp: 'install gke-gcloud-auth-plugin, and regenerate the kubeconfig: gcloud container clusters get-credentials',
   azure: 'install kubelogin, and convert the kubeconfig: kubelogin convert-kubeconfig',
 };
 
-/** @throws ExpectedError where the token is over and the kubeconfig names no command that gives another */
+/** @throws ExpectedError if the token has expired and the kubeconfig names no command to get a new one */
 function requireToken(provider: Entry, name: string, nowMs: number): void {
   const config = provider.entry('config');
   if (config?.text('cmd-path') !== undefined) return;
   const seconds = config?.raw('expires-on');
   const endsMs = config?.raw('expiry') ? Date.parse(String(config.raw('expiry'))) : seconds ? Number(seconds) * 1000 : Infinity;
   if (config?.text('access-token') !== undefined && endsMs > nowMs) return;
-  throw provider.wrong('name', `is ${name}, which has moved into a plugin, and there is no token that still lasts: ${plugins[name]}`);
+  throw provider.wrong('name', `is ${name}, which has moved into a plugin, and there is no valid token left: ${plugins[name]}`);
 }
 
-/** kubectl renews the token by another one that may be good for once, and keeps both in the kubeconfig: who did the same beside it could lock it out. */
+/** kubectl renews the token with a refresh token that may be single-use, and stores both in the kubeconfig: doing the same here could lock kubectl out. */
 function idTokenOf(provider: Entry, nowMs: number): string {
   const token = provider.entry('config')?.text('id-token');
   if (token !== undefined && endOfToken(token) > nowMs) return token;
@@ -169,14 +169,14 @@ async function loginOf(name: string, entry: Entry | undefined, cluster: () => Pr
   const cert = await pemOf(entry, 'client-certificate');
   const key = await pemOf(entry, 'client-key');
   const hasCert = cert.data !== undefined || cert.file !== undefined;
-  if (hasCert && !key.data && !key.file) throw entry.wrong('client-key', 'is missing beside the client certificate; give it, or client-key-data');
+  if (hasCert && !key.data && !key.file) throw entry.wrong('client-key', 'is missing for the client certificate; give it, or client-key-data');
   const token = entry.text('token');
   const tokenFile = entry.path('tokenFile') ?? entry.path('token-file');
   const [username, password] = [entry.text('username'), entry.text('password')];
   const isWritten = token !== undefined || tokenFile !== undefined || username !== undefined;
   const exec = entry.entry('exec');
   const provider = entry.entry('auth-provider');
-  if (exec && provider) throw entry.wrong('auth-provider', 'stands beside exec; only one can log in');
+  if (exec && provider) throw entry.wrong('auth-provider', 'is set together with exec; use only one of them');
   const providerName = provider?.text('name');
   if (provider && providerName !== 'oidc' && !Object.hasOwn(plugins, providerName ?? '')) throw provider.wrong('name', `${providerName ?? 'is missing'}: is not known; use exec with a credential plugin`);
   const isOidc = providerName === 'oidc' && !isWritten;
@@ -190,7 +190,7 @@ async function loginOf(name: string, entry: Entry | undefined, cluster: () => Pr
       ...(key.data && { keyData: key.data }),
       ...(key.file && { keyFile: key.file }),
       ...(shown === undefined || tokenFile !== undefined ? {} : { token: shown }),
-      // A token goes before a password, and both before whoever would have to be asked.
+      // A token takes precedence over a password, and both over a plugin or auth provider.
       ...(username === undefined || token !== undefined || tokenFile !== undefined ? {} : { username, password: password ?? '' }),
       ...(provider && !isWritten && !isOidc ? { authProvider: { name: providerName, config: { ...(provider.raw('config') as object | undefined) } } } : {}),
     },
@@ -208,25 +208,25 @@ function impersonationOf(entry: Entry): Readonly<Record<string, string>> {
   const extra = entry.entry('as-user-extra');
   const rest = { 'as-uid': uid !== undefined, 'as-groups': groups.length > 0, 'as-user-extra': extra !== undefined };
   const alone = Object.entries(rest).find(([, isThere]) => isThere && as === undefined);
-  if (alone) throw entry.wrong(alone[0], 'stands without as; name the user, too');
-  // A header of this name for each; what sends requests here joins them into one.
-  if (groups.length > 1) throw entry.wrong('as-groups', 'names several groups, and firedrill can act as a member of one only; use a user that has these groups');
+  if (alone) throw entry.wrong(alone[0], 'is set without as; name the user too');
+  // Each group needs its own header, but our HTTP client would join them into one.
+  if (groups.length > 1) throw entry.wrong('as-groups', 'names several groups, but firedrill can only impersonate one; use a user that has these groups');
   const headers: Record<string, string> = {};
   if (as !== undefined) headers['Impersonate-User'] = as;
   if (uid !== undefined) headers['Impersonate-Uid'] = uid;
   if (groups[0] !== undefined) headers['Impersonate-Group'] = groups[0];
   for (const key of extra?.keys() ?? []) {
     const [value, ...more] = extra!.texts(key);
-    if (more.length > 0) throw extra!.wrong(key, 'has several values, and firedrill can send one only');
+    if (more.length > 0) throw extra!.wrong(key, 'has several values, but firedrill can only send one');
     if (value !== undefined) headers[`Impersonate-Extra-${encodeURIComponent(key)}`] = value;
   }
   return headers;
 }
 
-/** A certificate or a key has some kilobytes; a bundle of all authorities there are some hundred. */
+/** A certificate or key is a few kilobytes; a bundle of every CA a few hundred. */
 const pemLimitBytes = 4 * 1024 * 1024;
 
-/** PEM in a file, or its base64 in `<key>-data`, which goes first. A file is read again for each connection, as it may be renewed. */
+/** PEM in a file, or as base64 in `<key>-data`, which takes precedence. A file is reread for each connection, since it may be renewed. */
 async function pemOf(entry: Entry, key: string): Promise<{ readonly data?: string; readonly file?: string }> {
   const data = entry.text(`${key}-data`);
   if (data !== undefined) {
@@ -251,10 +251,10 @@ function isPem(bytes: Buffer): boolean {
 
 const serviceAccount = '/var/run/secrets/kubernetes.io/serviceaccount';
 
-/** By the files and variables that every pod has. */
+/** From the files and variables that every pod has. */
 function ofThisPod(variables: Variables): { cluster: Cluster; login: Login } {
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = variables;
-  if (!host || !port) throw new ExpectedError('kubernetes.kubeconfig is in-cluster, and this is not a pod with a service account; give the path of a kubeconfig');
+  if (!host || !port) throw new ExpectedError('kubernetes.kubeconfig is in-cluster, but this is not a pod with a service account; give the path of a kubeconfig');
   return {
     cluster: { name: inCluster, server: `https://${isIPv6(host) ? `[${host}]` : host}:${port}`, skipTLSVerify: false, caFile: `${serviceAccount}/ca.crt` },
     login: { user: { name: 'service account' }, tokenFile: `${serviceAccount}/token`, impersonation: {} },

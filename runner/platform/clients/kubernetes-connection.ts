@@ -23,20 +23,20 @@ export interface KubernetesRequest extends KubernetesCall {
   readonly body?: object;
   /** Of the body; `application/json` when left out, and a patch must say which kind it is. */
   readonly contentType?: string;
-  /** The form of the answer; plain JSON when left out. */
+  /** The response format; plain JSON by default. */
   readonly accept?: string;
-  /** A probe's question that happens to be a write. There are many: it isn't told of as a change. */
+  /** A probe's request that happens to be a write. There are many, so they aren't reported as changes. */
   readonly isProbing?: true;
 }
 
 export interface CallOptions {
   readonly signal?: AbortSignal | undefined;
-  /** In place of the usual one; milliseconds. */
+  /** Overrides the default; milliseconds. */
   readonly deadlineMs?: number;
 }
 
 export interface RequestOptions extends CallOptions, ItemsOptions {
-  /** Gets each of a list's items while it arrives; the answer may leave those out then. */
+  /** Gets each item of a list as it arrives; the response may then omit them. */
   readonly eachItem?: (item: unknown) => void;
 }
 
@@ -45,7 +45,7 @@ export interface KubernetesConnection {
   readonly environment: KubernetesEnvironment;
   /** The API server's URL. */
   readonly server: string;
-  /** Why nobody checks that it is that server, as it goes on after the kubeconfig's name; left out where TLS is verified. */
+  /** Why the server's identity isn't verified, as a phrase that follows the kubeconfig's name; omitted if TLS is verified. */
   readonly unverified?: string;
   /**
    * Makes one request and reads its JSON.
@@ -54,24 +54,24 @@ export interface KubernetesConnection {
    */
   request<T>(request: KubernetesRequest, options?: RequestOptions): Promise<T>;
   /**
-   * The same for an answer that goes on, as a watch does: resolves with its bytes once the server has said yes. The
-   * deadline is for that; afterwards only the signal ends it.
+   * The same for a streaming response, such as a watch: resolves with its bytes once the server has accepted the request. The deadline only covers
+   * that; afterwards only the signal ends it.
    */
   stream(request: KubernetesRequest, options?: CallOptions): Promise<AsyncIterable<Uint8Array>>;
   /**
    * Runs a command in a container.
    *
-   * @returns its exit code, and what it said
+   * @returns its exit code, and its output
    * @throws KubernetesFailure when it could not be run at all
    */
   exec(target: ExecTarget, options?: CallOptions): Promise<ExecResult>;
   /**
-   * The certificates that the API server shows, and that the kubeconfig has for its user; none without TLS.
+   * The certificates of the API server and of the kubeconfig's user; none without TLS.
    *
    * @throws KubernetesFailure when there is no connection
    */
   certificates(options?: CallOptions): Promise<SeenCertificate[]>;
-  /** How far the API server's clock is ahead of this machine's, by its newest answer: milliseconds, 0 when that can't be told. */
+  /** How far the API server's clock is ahead of this machine's, going by its latest response: milliseconds, 0 if unknown. */
   clockAheadMs(): number;
   close(): Promise<void>;
 }
@@ -79,29 +79,29 @@ export interface KubernetesConnection {
 export interface KubernetesOptions {
   readonly userAgent: string;
   readonly clock: Clock;
-  /** Hides the credentials that come up from what is said of them. */
+  /** Masks any credentials that turn up in messages. */
   readonly mask: Mask;
-  /** Told of each call that changes something, once its outcome is known. */
+  /** Called for each mutating call, once its outcome is known. */
   changed(change: Change): void;
-  /** Those of this process: plugins get them, and those of proxies and of a pod's own cluster are heeded. */
+  /** This process's variables: passed to plugins, and used for proxies and the in-cluster address. */
   readonly variables?: Variables;
   /** In place of reading the kubeconfig. */
   readonly load?: (() => Promise<LoadedKubeconfig>) | undefined;
 }
 
-/** How long one call may take, in milliseconds, where nothing else is said. */
+/** The default timeout of a call, in milliseconds. */
 const usualDeadlineMs = 10_000;
-/** For one more connection that tells what is wrong with TLS. */
+/** For the extra connection that diagnoses a TLS failure. */
 const lookDeadlineMs = 2_000;
 
-/** The same in a pod, by its service account. */
+/** Connects from inside a pod, using its service account. */
 export function openInCluster(options: KubernetesOptions): Promise<KubernetesConnection> {
   return openKubernetes({ kubeconfig: inCluster, context: inCluster }, options);
 }
 
 /**
  * Loads the library and the kubeconfig. Requests go through the library's own authentication and transport, as raw JSON:
- * its typed calls drop query parameters beside a body, ignore signals, and turn ten thousand pods into classes.
+ * its typed calls drop query parameters if there is a body, ignore signals, and turn ten thousand pods into classes.
  */
 export async function openKubernetes(environment: KubernetesEnvironment, { userAgent, clock, mask, changed, variables = {}, load }: KubernetesOptions): Promise<KubernetesConnection> {
   const library = await loadKubernetesLibrary();
@@ -135,7 +135,7 @@ export async function openKubernetes(environment: KubernetesEnvironment, { userA
     return response;
   };
 
-  /** Nothing was done where the server said 401: with others that there are by now, or that a plugin gives, it is asked once more. */
+  /** A request refused with 401 had no effect, so it is retried once with newer credentials, or fresh ones from a plugin. */
   const withValidCredentials = async <T>(ask: () => Promise<T>): Promise<T> => {
     const generation = credentials?.generation() ?? 0;
     try {
@@ -170,7 +170,7 @@ export async function openKubernetes(environment: KubernetesEnvironment, { userA
 
   const accept = async (response: ResponseContext, call: KubernetesCall): Promise<ResponseContext> => {
     if (response.httpStatusCode < 300) return response;
-    // Masked before it is cut: half a token is a secret as well.
+    // Masked before it is truncated: half a token is still a secret.
     throw refusal(response.httpStatusCode, mask.text(await response.body.text()), call, environment.context, aheadMs, response.headers['retry-after']);
   };
 
@@ -184,14 +184,14 @@ export async function openKubernetes(environment: KubernetesEnvironment, { userA
           const response = await accept(await send(request, signal, audit), request);
           const body = eachItem && response.body.stream();
           const answer = body ? await readItems(body, eachItem, { head, unread }) : parsed(await response.body.text(), request, server);
-          // All that the API says has a kind, but for its version.
+          // Every API response has a kind, except the version.
           if (typeof (answer as Record<string, unknown> | null)?.[request.path === '/version' ? 'gitVersion' : 'kind'] !== 'string') throw wrongAnswer('it has no kind', request, server);
           return answer as T;
         });
       return isChange(request) ? toldOf(request, { clock, changed }, make) : make();
     },
     async stream(request, options = {}) {
-      // The body lives on after the deadline for the head is over, so it has a signal of its own.
+      // The body outlives the deadline for the head, so it has its own signal.
       const ended = new AbortController();
       const signal = AbortSignal.any([ended.signal, closed.signal, ...(options.signal ? [options.signal] : [])]);
       try {
@@ -220,13 +220,13 @@ export async function openKubernetes(environment: KubernetesEnvironment, { userA
       }),
     clockAheadMs: () => aheadMs,
     async close() {
-      closed.abort(new ExpectedError('Kubernetes: asked after the connection was closed', exitCodes.inconclusive));
+      closed.abort(new ExpectedError('Kubernetes: a request was made after the connection was closed', exitCodes.inconclusive));
       await connections.close();
     },
   };
 }
 
-/** Node's own error would quote the text around. */
+/** Node's own error would quote the surrounding text. */
 function parsed(text: string, call: KubernetesCall, server: string): unknown {
   try {
     return JSON.parse(text) as unknown;

@@ -1,7 +1,7 @@
 import { readText } from '../../../scenarios/read-file.ts';
 import { ExpectedError, messageOf, type Clock } from '../../core/index.ts';
 
-/** What a user shows to the API server. */
+/** What a user presents to the API server. */
 export interface Credentials {
   readonly token?: string | undefined;
   /** PEM. */
@@ -11,30 +11,30 @@ export interface Credentials {
 
 export interface Given {
   readonly credentials: Credentials;
-  /** Of the wall clock; undefined when they live until the server refuses them. */
+  /** Wall clock time; undefined if they are valid until the server refuses them. */
   readonly expiresMs: number | undefined;
 }
 
 /** Credentials that somebody else renews: a plugin, or whoever writes a file. */
 export interface CredentialSource {
-  /** @throws whatever asking for them throws */
+  /** @throws whatever fetching them throws */
   get(): Promise<Credentials>;
-  /** Goes up each time that others were given. */
+  /** Increases each time new credentials are fetched. */
   generation(): number;
   /**
-   * The server has refused those of a generation.
+   * Reports that the server refused the credentials of a generation.
    *
-   * @returns whether there are others by now, or may be when they are asked for
+   * @returns whether there are newer ones, or a fetch may bring some
    */
   refused(generation: number): boolean;
 }
 
-/** New ones are fetched this long before the old ones end: while a platform is broken, that may take more than one attempt. */
+/** New credentials are fetched this long before the old ones expire: on a broken platform, that may take several attempts. */
 const aheadMs = 60_000;
-/** Who gives credentials that end at once, fails, or is refused each time is not asked more often than this. */
+/** The minimum interval between fetches, if the source fails or its credentials expire at once or keep being refused. */
 const againMs = 5_000;
 
-/** Asks `fetch` when there are no credentials, before they end, and after the server has refused them; once for all who wait. */
+/** Calls `fetch` if there are no credentials, before they expire, and after the server refuses them; concurrent callers share one fetch. */
 export function renewed(fetch: () => Promise<Given>, clock: Clock): CredentialSource {
   let held: Given | undefined;
   let generation = 0;
@@ -64,7 +64,7 @@ export function renewed(fetch: () => Promise<Given>, clock: Clock): CredentialSo
       if (held && leftMs! > 0) {
         if (leftMs! < aheadMs && !running && clock.now() - triedMs > againMs) {
           running = renew();
-          // The old ones still do; whoever comes when they have ended hears why there are no others.
+          // The old ones still work; callers that come after they expire get the error.
           running.catch(() => undefined);
         }
         return held.credentials;
@@ -84,13 +84,13 @@ export function renewed(fetch: () => Promise<Given>, clock: Clock): CredentialSo
 }
 
 const tokenLimitBytes = 64 * 1024;
-/** How often kubectl reads them again: those of service accounts are renewed long before they end. */
+/** How often kubectl rereads them: service account tokens are renewed long before they expire. */
 const tokenFileLastsMs = 60_000 + aheadMs;
 
 /**
  * The token in a file.
  *
- * @param instead what is shown while the file can't be read
+ * @param instead the token to use while the file can't be read
  */
 export async function tokenIn(file: string, instead: string | undefined, clock: Clock): Promise<Given> {
   let token: string;

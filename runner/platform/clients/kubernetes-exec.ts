@@ -4,7 +4,7 @@ import { messageOf, type Mask } from '../../core/index.ts';
 import { refusal, type KubernetesCall } from './kubernetes-failure.ts';
 import { loadExec } from './kubernetes-library.ts';
 
-/** A command's words are few, and those of a whole script a few more: what is beyond is not kept. */
+/** A command prints little, and a script somewhat more; the rest is discarded. */
 const mostOutput = { command: 4_000, script: 1_000_000 };
 
 /** Spoken by Kubernetes 1.30 and later. */
@@ -14,7 +14,7 @@ const protocolSince130 = 'v5.channel.k8s.io';
  * Runs a command through the library's WebSocket.
  *
  * @param headers sent with the request for it
- * @throws KubernetesFailure when the server refuses it, or the command could not be started for another reason than the image's
+ * @throws KubernetesFailure when the server refuses it, or the command could not be started for a reason other than its image
  */
 export async function runInContainer(
   config: KubeConfig,
@@ -50,7 +50,7 @@ export async function runInContainer(
     try {
       const ended = await status;
       const result = resultOf(ended, output);
-      // The kubelet can't be reached, or the container doesn't run: a runtime that misses the program names it. So does a kubelet's URL.
+      // The kubelet is unreachable, or the container isn't running. A runtime that can't find the program names it, but so does a kubelet's URL.
       if (result.exitCode === undefined && !ended.message?.replaceAll(/https?:\/\/\S+/g, '').includes(command[0]!)) {
         throw refusal(ended.code ?? 500, mask.text(JSON.stringify(ended)), call, context);
       }
@@ -61,7 +61,7 @@ export async function runInContainer(
     }
   } catch (error) {
     signal.throwIfAborted();
-    // The library hands over what its socket said: the status of a refusal is only in these words.
+    // The library passes on its socket's error: the status of a refusal is only in that text.
     const text = messageOf(error instanceof Error ? error : new Error(String((error as { message?: unknown })?.message ?? error)));
     const refused = /Unexpected server response: (\d{3})/.exec(text)?.[1];
     if (refused !== undefined) throw refusal(Number(refused), '', call, context);
@@ -69,7 +69,7 @@ export async function runInContainer(
   }
 }
 
-/** The library takes no headers for its WebSockets; it asks the configuration for what to open them with. */
+/** The library takes no headers for its WebSockets, but it gets their options from the configuration. */
 function withHeaders(config: KubeConfig, headers: Readonly<Record<string, string>>): KubeConfig {
   const adds: Pick<KubeConfig, 'applyToHTTPSOptions'> = {
     async applyToHTTPSOptions(options) {
@@ -92,9 +92,9 @@ export interface ExecTarget {
   readonly pod: string;
   readonly container: string;
   readonly command: readonly string[];
-  /** What it reads; its input may stay open after that. */
+  /** Its standard input, which may stay open afterwards. */
   readonly input?: string;
-  /** It only looks at something: it isn't told of as a change. */
+  /** It is read-only, so it isn't reported as a change. */
   readonly isLook?: true;
 }
 

@@ -2,7 +2,7 @@ import { DeadlineExceeded, exitCodes, ExpectedError, messageOf, type ExitCode } 
 import { skewInWords } from './kubernetes-clock.ts';
 import { isOfTls } from './tls-failure.ts';
 
-/** What was asked for, as people say it. */
+/** A request, in the terms used in messages. */
 export interface KubernetesCall {
   /** As RBAC writes it: `get`, `list`, `watch`, `create`, `patch`, `delete`. */
   readonly verb: string;
@@ -20,8 +20,8 @@ export interface KubernetesStatus {
 }
 
 /**
- * The API server said no, or nothing. The message says what was asked for, what was wrong and what to do, in words that
- * come again for the same cause.
+ * The API server refused, or didn't answer. The message says what was requested, what went wrong and what to do, always in the same words for the
+ * same cause.
  */
 export class KubernetesFailure extends ExpectedError {
   override readonly name = 'KubernetesFailure';
@@ -42,7 +42,7 @@ export class KubernetesFailure extends ExpectedError {
   }
 }
 
-/** Whether asking again may help: no answer, an overloaded server, one that has lost its etcd. */
+/** Whether a retry may help: no answer, an overloaded server, or one that has lost its etcd. */
 export function isPassing(error: unknown): boolean {
   if (!(error instanceof KubernetesFailure)) return error instanceof DeadlineExceeded;
   if (hasTwoBudgets(error)) return false;
@@ -57,27 +57,27 @@ export function pauseAfter(error: unknown, usualMs: number): number {
   return Math.max(usualMs, error instanceof KubernetesFailure ? Math.min(error.retryAfterMs, longestPauseMs) : 0);
 }
 
-/** Whether an eviction is refused because more than one disruption budget is about the pod: a 500 each time, until one of them goes. */
+/** Whether an eviction was refused because the pod has more than one disruption budget: a 500 every time, until one is removed. */
 export function hasTwoBudgets(error: unknown): boolean {
   return error instanceof KubernetesFailure && error.status === 500 && /more than one PodDisruptionBudget/.test(error.message);
 }
 
-/** Whether the object that was asked for is not there. */
+/** Whether the requested object doesn't exist. */
 export function isGone(error: unknown): boolean {
   return error instanceof KubernetesFailure && error.status === 404;
 }
 
-/** Whether a command in a container was not started, as its kubelet can't be reached or the container doesn't run now. */
+/** Whether a command in a container failed to start because its kubelet is unreachable or the container isn't running. */
 export function isNotStarted(error: unknown): error is KubernetesFailure {
   return error instanceof KubernetesFailure && error.status === 500;
 }
 
-/** Whether the object is another one, or was changed, or is there already. */
+/** Whether the object was replaced or changed, or already exists. */
 export function isConflict(error: unknown): boolean {
   return error instanceof KubernetesFailure && (error.status === 409 || error.reason === 'Conflict');
 }
 
-/** Why something failed, in few words that come again for the same cause, as reasons of answers do: `504 Timeout`. */
+/** A short reason for a failure, always the same for the same cause, like the reasons of probes: `504 Timeout`. */
 export function inFewWords(error: unknown): string {
   if (!(error instanceof KubernetesFailure)) return messageOf(error);
   if (error.status > 0) return [error.status, error.reason].filter(Boolean).join(' ');
@@ -103,7 +103,7 @@ export function refusal(status: number, body: string, call: KubernetesCall, cont
   const failure = (message: string, exitCode: ExitCode = exitCodes.badInput): KubernetesFailure => new KubernetesFailure(message, { status, reason, said: text, retryAfterMs, exitCode });
   switch (status) {
     case 401:
-      return failure(notAccepted(context, `the token is wrong or has expired; log in again${skew === undefined ? '' : `. Mind that ${skew}`}`));
+      return failure(notAccepted(context, `the token is wrong or has expired; log in again${skew === undefined ? '' : `. Note that ${skew}`}`));
     case 403:
       if (/being terminated/.test(text)) return failure(`Kubernetes: ${what}: the namespace is terminating, and nothing can be created in it (403)`);
       return failure(`Kubernetes: ${what} is not allowed for these credentials (403): grant it, see firedrill permissions. ${text}`);
@@ -117,7 +117,7 @@ export function refusal(status: number, body: string, call: KubernetesCall, cont
     case 429:
       return failure(`Kubernetes: ${what}: ${text} (429${reason === 'DisruptionBudget' ? '' : ': the API server asks for fewer calls'})`, exitCodes.inconclusive);
     case 504:
-      return failure(`Kubernetes: ${what}: the API server gave up waiting, as for an etcd without quorum (504): ${text}`, exitCodes.inconclusive);
+      return failure(`Kubernetes: ${what}: the API server gave up waiting, as happens when etcd has no quorum (504): ${text}`, exitCodes.inconclusive);
     default:
       return failure(`Kubernetes: ${what}: ${text} (${status})`, status >= 500 ? exitCodes.inconclusive : exitCodes.badInput);
   }
@@ -145,7 +145,7 @@ export function isTlsFailure(thrown: unknown): boolean {
 /**
  * No answer at all, in plain words.
  *
- * @param untrusted what is wrong with TLS, where that was looked for
+ * @param untrusted what is wrong with TLS, if that was diagnosed
  */
 export function silence(thrown: unknown, call: KubernetesCall, server: string, untrusted?: string): KubernetesFailure {
   const what = describe(call);
@@ -156,17 +156,17 @@ export function silence(thrown: unknown, call: KubernetesCall, server: string, u
   const root = rootOf(thrown);
   const code = (root as { code?: unknown }).code;
   const text = messageOf(root);
-  if (code === 'ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL') return failure(`Kubernetes: ${server} speaks HTTP/2 only; firedrill asks in HTTP/1.1, as every API server takes it: look at what is in front of it`);
-  if (isOfTls(root)) return failure(`Kubernetes: ${server}: TLS: ${untrusted ?? `the two ends don't agree (${text})`}`);
+  if (code === 'ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL') return failure(`Kubernetes: ${server} speaks HTTP/2 only; firedrill uses HTTP/1.1, which every API server accepts: check what is in front of it`);
+  if (isOfTls(root)) return failure(`Kubernetes: ${server}: TLS: ${untrusted ?? `the handshake failed (${text})`}`);
   if (typeof code === 'string' && unreachable.has(code)) {
     return failure(`Kubernetes: ${what}: ${server} can't be reached (${code}); check the kubeconfig and the network`);
   }
   return failure(`Kubernetes: ${what}: the connection to ${server} broke (${text})`);
 }
 
-/** An answer that is not the API's: a page of some proxy, half an answer, nothing. It must not be read as "there is none". */
+/** A response that isn't from the API: a proxy's page, a truncated response, or nothing. It must not be read as an empty result. */
 export function wrongAnswer(thrown: unknown, call: KubernetesCall, server: string): KubernetesFailure {
-  const message = `Kubernetes: ${describe(call)}: what ${server} answered is not an answer of the API (${messageOf(thrown)})`;
+  const message = `Kubernetes: ${describe(call)}: the response from ${server} is not from the API (${messageOf(thrown)})`;
   return new KubernetesFailure(message, { status: 0, reason: '', exitCode: exitCodes.inconclusive, cause: thrown });
 }
 

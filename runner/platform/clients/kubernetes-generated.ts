@@ -1,3 +1,3 @@
-/** The little that the library's kubeconfig needs of the code that is generated for each kind there is. */
+/** The small part of the library's generated code that its kubeconfig needs. */
 export { createConfiguration } from '@kubernetes/client-node/dist/gen/configuration.js';
 export { ServerConfiguration } from '@kubernetes/client-node/dist/gen/servers.js';

@@ -1,25 +1,25 @@
 const [quote, backslash, comma, colon, openBrace, closeBrace, openBracket, closeBracket] = Array.from(String.raw`"\,:{}[]`, (letter) => letter.charCodeAt(0));
 const itemsBegin = /"items"\s*:\s*\[$/;
-/** Of the key and the space around its colon. */
+/** Including the whitespace around the colon. */
 const longestKey = 40;
 
 export interface ItemsOptions {
-  /** Gets what stands before the items as soon as they begin; not called where there are none. */
+  /** Gets the fields before the items as soon as the items begin; not called if there are none. */
   readonly head?: ((head: unknown) => void) | undefined;
   /**
-   * Lists and objects under these names, at any depth of an item, may be left empty: most of a pod's text is in such that nobody
-   * reads here. Texts stay: a label may have such a name, too.
+   * Lists and objects with these names, at any depth of an item, may be left empty: most of a pod's JSON is in fields that we never read. Strings are
+   * kept, since a label may have such a name too.
    */
   readonly unread?: readonly string[] | undefined;
 }
 
 /**
- * Reads the JSON of a list while it arrives and gives its items one at a time, so that a page of hundreds of large
- * objects is never in memory whole: parsed at once, a page is garbage that lives long enough to make the process large.
+ * Parses a list's JSON as it arrives and yields its items one at a time, so that a page of hundreds of large objects is never in memory at once:
+ * parsed in one go, a page becomes garbage that lives long enough to bloat the process.
  *
- * @param bytes the answer, cut anywhere
+ * @param bytes the answer, split anywhere
  * @param eachItem gets each object or list in the top level's `items`
- * @returns all the rest of the answer, its `items` empty where there were some
+ * @returns the rest of the response, with `items` emptied
  * @throws SyntaxError when it is not JSON
  */
 export async function readItems(bytes: AsyncIterable<Uint8Array>, eachItem: (item: unknown) => void, options: ItemsOptions = {}): Promise<unknown> {
@@ -31,13 +31,13 @@ export async function readItems(bytes: AsyncIterable<Uint8Array>, eachItem: (ite
 class ItemsReader {
   readonly #eachItem: (item: unknown) => void;
   readonly #head: (head: unknown) => void;
-  /** As they stand before their list or object, written without spaces as API servers do: `"name":`. */
+  /** As they appear before their list or object, without spaces, as API servers write them: `"name":`. */
   readonly #unread: readonly Uint8Array[];
   readonly #rest = new Text();
-  /** The beginning of an item that goes on in the next chunk. */
+  /** The start of an item that continues in the next chunk. */
   readonly #item = new Text();
   #depth = 0;
-  /** The depth of the list or object that is left empty, as it is inside it; 0 when everything is read. */
+  /** The depth inside the list or object being skipped; 0 if nothing is being skipped. */
   #leftOut = 0;
   #inString = false;
   #escaped = false;
@@ -57,7 +57,7 @@ class ItemsReader {
     for (let at = 0; at < chunk.length; at += 1) {
       let byte = chunk[at];
       if (inString) {
-        // Most of it is text, which has no more to say.
+        // Most of the input is string content, which can be skipped quickly.
         if (escaped) escaped = false;
         else {
           while (byte !== quote && byte !== backslash && at < last) byte = chunk[(at += 1)];
@@ -106,10 +106,10 @@ class ItemsReader {
     return this.#rest.text() + this.#item.text();
   }
 
-  /** Whether what begins there may be left out: its name stands before it, in the same chunk. */
+  /** Whether the value starting here may be skipped: its name must precede it in the same chunk. */
   #isUnread(chunk: Uint8Array, at: number): boolean {
     for (const name of this.#unread) {
-      // From its end, where few names are alike.
+      // Compare from the end, where names differ most.
       let left = name.length;
       while (left > 0 && chunk[at - name.length + left - 1] === name[left - 1]) left -= 1;
       if (left === 0) return true;
@@ -118,7 +118,7 @@ class ItemsReader {
   }
 }
 
-/** Text that comes in pieces of bytes, cut anywhere. */
+/** Text that arrives in chunks of bytes, split anywhere. */
 class Text {
   #bytes = Buffer.allocUnsafe(16 * 1024);
   #length = 0;

@@ -4,7 +4,7 @@ import type { OpenCollection } from './kubernetes-watch.ts';
 /** Collections of several namespaces as one. It must be joined before anybody listens to its parts. */
 export function joined<T extends WatchedObject>(parts: readonly OpenCollection<T>[]): OpenCollection<T> {
   const items = new Map(parts.flatMap((part) => [...part.items]));
-  // Listeners are told in their order: this one is the first of each part, so that the rest find `items` as they are now.
+  // Listeners are called in order: this one is each part's first, so the others see up-to-date `items`.
   for (const part of parts) {
     part.onChange(({ before, after }) => {
       if (after) items.set(after.uid, after);

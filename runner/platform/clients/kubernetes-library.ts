@@ -8,7 +8,7 @@ export interface KubernetesLibrary {
   readonly HttpMethod: typeof import('@kubernetes/client-node').HttpMethod;
 }
 
-/** What the library's files ask for, and the smaller thing that they get; by the end of the path of the file that asks, `''` for any. */
+/** The library's imports, and the smaller modules that replace them; `from` is the end of the importing file's path, `''` for any. */
 export const led: Readonly<Record<string, { readonly from: string; readonly to: string }>> = {
   './gen/index.js': { from: 'config.js', to: 'kubernetes-generated' },
   undici: { from: '', to: 'kubernetes-transports' },
@@ -18,8 +18,8 @@ export const led: Readonly<Record<string, { readonly from: string; readonly to: 
 };
 
 /**
- * Loads the library without the thousand files that it has for kinds of objects, none of which is used here: they take over
- * a second and 80 MB. Its kubeconfig asks for all of them and uses two functions. See docs/decisions.md.
+ * Loads the library without its thousand files for object kinds, none of which we use: they take over a second and 80 MB. Its kubeconfig imports all
+ * of them and uses two functions. See docs/decisions.md.
  */
 export function loadKubernetesLibrary(): Promise<KubernetesLibrary> {
   return inPart(async () => {
@@ -31,7 +31,7 @@ export function loadKubernetesLibrary(): Promise<KubernetesLibrary> {
   });
 }
 
-/** What runs a command in a container: few drills do. */
+/** Loads the code for running commands in containers, which few drills need. */
 export function loadExec(): Promise<typeof import('@kubernetes/client-node').Exec> {
   return inPart(async () => (await import('@kubernetes/client-node/dist/exec.js')).Exec);
 }

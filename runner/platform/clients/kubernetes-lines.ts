@@ -1,11 +1,11 @@
 const newline = 0x0a;
 
 /**
- * The lines of a stream of bytes, as they come; a half line at its end is left out. Takes the next bytes only when the
- * last line has been used, so that a server which is faster than we are has to wait.
+ * The lines of a byte stream, as they arrive; an incomplete last line is dropped. Reads more only when the previous line has been consumed, so that a
+ * faster server has to wait.
  */
 export async function* linesOf(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
-  // The beginnings of a line whose end has not come: an object may be long, and comes in many pieces.
+  // The pieces of an unfinished line: an object may be long, and arrive in many chunks.
   let begun: Uint8Array[] = [];
   for await (const chunk of bytes) {
     let from = 0;

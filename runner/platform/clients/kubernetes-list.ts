@@ -5,13 +5,13 @@ import { KubernetesFailure } from './kubernetes-failure.ts';
 export interface Resource {
   /** `/api/v1` or `/apis/apps/v1`. */
   readonly base: string;
-  /** In plural, as in URLs: `pods`. */
+  /** Plural, as in URLs: `pods`. */
   readonly name: string;
-  /** Lists and objects within it that nobody reads here and that may come empty from `listAll`, beside `managedFields`. */
+  /** Nested lists and objects that we never read and that `listAll` may return empty, in addition to `managedFields`. */
   readonly unread?: readonly string[];
 }
 
-/** What a pod's containers are given, how they are looked at but for being ready, and where the pod may run. */
+/** The containers' inputs, their probes other than readiness, and the pod's placement. */
 const podParts = [
   ...['env', 'envFrom', 'args', 'command', 'resources', 'volumeMounts', 'volumes', 'securityContext', 'lifecycle'],
   ...['livenessProbe', 'startupProbe', 'tolerations', 'affinity', 'topologySpreadConstraints'],
@@ -39,7 +39,7 @@ export function groupOf({ base }: Pick<Resource, 'base'>): string {
   return /^\/apis\/([^/]+)\//.exec(base)?.[1] ?? '';
 }
 
-/** Which objects of a kind: all of the cluster when nothing is said. */
+/** Which objects of a kind: all of the cluster by default. */
 export interface Scope {
   readonly namespace?: string | undefined;
   readonly labelSelector?: string | undefined;
@@ -48,13 +48,13 @@ export interface Scope {
 
 export interface Listed<T> {
   readonly items: readonly T[];
-  /** From where a watch goes on. */
+  /** Where a watch continues from. */
   readonly resourceVersion: string;
 }
 
-/** Objects in one page: what the API server can give without straining. */
+/** Objects per page: few enough not to strain the API server. */
 const pageSize = 500;
-/** How often a list whose pages have expired is begun again. */
+/** How many times a list is started if its pages keep expiring. */
 const beginnings = 3;
 
 /** The path of a collection, or of one object in it. */
@@ -74,9 +74,9 @@ interface Page {
   readonly items?: readonly unknown[] | null;
 }
 
-/** A page that is on its way. */
+/** A page being fetched. */
 interface Asked<T> {
-  /** The page as far as its items, or whole; nothing of it when it failed. */
+  /** The page up to its items, or all of it; empty if it failed. */
   readonly head: Promise<Page>;
   readonly whole: Promise<Page>;
   /** What was kept of the items that have arrived. */
@@ -84,9 +84,8 @@ interface Asked<T> {
 }
 
 /**
- * Lists page by page, and keeps of each object what `keep` makes of it (nothing when that is undefined). What nobody
- * reads of an object may be empty: it isn't one to write back. When the server has forgotten the state that the pages are of
- * (410), it begins again.
+ * Lists page by page, mapping each object with `keep` (undefined drops it). Fields that we never read may be empty, so these objects must not be
+ * written back. Starts again if the server no longer has the state that the pages belong to (410).
  *
  * @throws KubernetesFailure
  */
@@ -106,7 +105,7 @@ export async function listAll<Raw, T>(
   }
 }
 
-/** The pages in their order. While one arrives the next is asked for already: its name stands before the items. */
+/** The pages in order. The next is requested while one is still arriving, since its token comes before the items. */
 async function listOnce<Raw, T>(
   connection: Pick<KubernetesConnection, 'request'>,
   resource: Resource,
@@ -130,7 +129,7 @@ async function listOnce<Raw, T>(
       page.items?.forEach(eachItem);
       return page;
     });
-    // What went wrong with it is asked when its turn comes, and not at all when the one before it failed.
+    // Its error is raised when its turn comes, and not at all if the previous page failed.
     whole.then(head.resolve, () => head.resolve({}));
     return { head: head.promise, whole, items };
   };

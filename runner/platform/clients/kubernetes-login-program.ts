@@ -4,15 +4,15 @@ import { readKubeconfig } from './kubeconfig.ts';
 import { pluginOf } from './kubernetes-plugin.ts';
 
 /**
- * The program that the user of a context logs in by: an exec plugin, or the command of an old auth provider.
+ * The program that a context's user logs in with: an exec plugin, or the command of an old auth provider.
  *
- * @returns its words without secrets, and plain data that stands for all of it; undefined where there is none
+ * @returns its command line without secrets, and plain data that identifies all of it; undefined if there is none
  * @throws ExpectedError when the kubeconfig can't be read
  */
 export async function loginProgram(kubeconfig: string, context: string): Promise<{ readonly shown: readonly string[]; readonly is: unknown } | undefined> {
   const { contexts, users } = await readKubeconfig(kubeconfig);
   const user = users.get(contexts.get(context)?.entry('context')?.text('user') ?? '')?.entry('user');
-  // As raw as the library takes them, which hands both to a shell.
+  // Raw, as the library takes them: it passes both to a shell.
   const { 'cmd-path': path, 'cmd-args': args } = { ...(user?.entry('auth-provider')?.raw('config') as Record<string, unknown> | undefined) };
   if (path) {
     const words = `${path as string} ${(args ?? '') as string}`.trim().split(/\s+/);

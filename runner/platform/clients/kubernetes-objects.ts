@@ -3,8 +3,8 @@ import type { Labels, Namespace, Node, Pod, Workload, WorkloadKind } from '../..
 import { questionOf } from './kubernetes-question.ts';
 
 /**
- * What is kept of each object: a V1Pod is some kilobytes, and there may be ten thousand. They come as raw JSON, with the
- * library's names; dates are texts.
+ * What is kept of each object: a V1Pod is several kilobytes, and there may be ten thousand. They arrive as raw JSON, with the library's field names;
+ * dates are strings.
  */
 export function nodeOf({ metadata, spec, status }: V1Node): Node {
   const address = status?.addresses?.find(({ type }) => type === 'InternalIP')?.address;

@@ -10,11 +10,11 @@ export interface CredentialPlugin {
   readonly command: string;
   readonly args: readonly string[];
   readonly env: readonly { readonly name: string; readonly value: string }[];
-  /** Where it starts, if not in the working folder: that may be a pull request's, with other scripts under the same names. */
+  /** Its working directory, if not the current one: that may be a pull request's checkout, with different scripts under the same names. */
   readonly cwd: string | undefined;
   readonly apiVersion: string;
   readonly interactiveMode: InteractiveMode;
-  /** What it is told of the cluster; undefined unless it wants to know. */
+  /** The cluster information passed to it; undefined unless it asks for that. */
   readonly cluster: object | undefined;
   readonly installHint: string | undefined;
 }
@@ -24,13 +24,13 @@ type InteractiveMode = (typeof interactiveModes)[number];
 const group = 'client.authentication.k8s.io/';
 const versions = ['v1', 'v1beta1', 'v1alpha1'].map((version) => `${group}${version}`);
 
-/** Longer than a person needs to log in with a browser; nothing that the harness starts lives for ever. */
+/** Longer than a person needs to log in with a browser; nothing that the harness starts runs forever. */
 const longestMs = 5 * 60_000;
 const longestAnswerBytes = 1024 * 1024;
 
 /**
- * @param cluster as the plugin would be told of it
- * @throws ExpectedError by file, line and key
+ * @param cluster the cluster information that the plugin would get
+ * @throws ExpectedError with file, line and key
  */
 export function pluginOf(exec: Entry, cluster: object): CredentialPlugin {
   const command = exec.text('command');
@@ -40,7 +40,7 @@ export function pluginOf(exec: Entry, cluster: object): CredentialPlugin {
   const interactiveMode = exec.text('interactiveMode') ?? 'IfAvailable';
   if (!isInteractiveMode(interactiveMode)) throw exec.wrong('interactiveMode', `is ${interactiveMode}; give one of ${interactiveModes.join(', ')}`);
   return {
-    // By a path: from the kubeconfig's folder. By a name: from PATH.
+    // A path is relative to the kubeconfig's folder; a bare name is looked up in PATH.
     command: command.includes(sep) && !isAbsolute(command) ? resolve(exec.folder, command) : command,
     args: exec.texts('args'),
     env: exec.entries('env').map((variable) => {
@@ -60,11 +60,11 @@ function isInteractiveMode(text: string): text is InteractiveMode {
   return (interactiveModes as readonly string[]).includes(text);
 }
 
-/** Runs the plugin, with the variables of this process and its own. @throws ExpectedError with what it said, or what is wrong with its answer */
+/** Runs the plugin, with this process's variables and its own. @throws ExpectedError with its output, or what is wrong with its response */
 export async function askPlugin(plugin: CredentialPlugin, variables: Variables): Promise<Given> {
   const { command, args, env, cwd, apiVersion, interactiveMode, cluster } = plugin;
   const interactive = interactiveMode !== 'Never' && process.stdin.isTTY === true;
-  if (interactiveMode === 'Always' && !interactive) throw new ExpectedError('it wants to ask at a terminal (interactiveMode Always), and there is none: log in before, or use credentials for programs');
+  if (interactiveMode === 'Always' && !interactive) throw new ExpectedError('it needs a terminal (interactiveMode Always), and there is none: log in first, or use non-interactive credentials');
   const info = { kind: 'ExecCredential', apiVersion, spec: { interactive, ...(cluster && { cluster }) } };
   const { promise, resolve: done, reject } = Promise.withResolvers<string>();
   const child = spawn(command, args, {
@@ -87,7 +87,7 @@ export async function askPlugin(plugin: CredentialPlugin, variables: Variables):
   });
   child.on('error', (error: NodeJS.ErrnoException) => {
     const hint = plugin.installHint === undefined ? '' : `: ${plugin.installHint.trim()}`;
-    reject(new ExpectedError(error.code === 'ENOENT' ? `${command} is not there${hint}` : error.message, undefined, { cause: error }));
+    reject(new ExpectedError(error.code === 'ENOENT' ? `${command} was not found${hint}` : error.message, undefined, { cause: error }));
   });
   child.on('close', (code, signal) => {
     if (code === 0) done(said.out);
@@ -104,7 +104,7 @@ interface ExecCredential {
 /** @throws SyntaxError when it is not JSON; its text may have the token in it */
 function readAnswer(text: string, wanted: string): Given {
   const { apiVersion, status } = (JSON.parse(text) ?? {}) as ExecCredential;
-  if (apiVersion !== undefined && apiVersion !== wanted) throw new ExpectedError(`it answers in ${String(apiVersion)}, and the kubeconfig says ${wanted}: make apiVersion the same`);
+  if (apiVersion !== undefined && apiVersion !== wanted) throw new ExpectedError(`it answers in ${String(apiVersion)}, but the kubeconfig says ${wanted}: make apiVersion the same`);
   const { token, clientCertificateData: cert, clientKeyData: key, expirationTimestamp: until } = status ?? {};
   const texts = [token, cert, key].map((value) => (typeof value === 'string' && value !== '' ? value : undefined));
   if (texts.every((value) => value === undefined)) throw new ExpectedError('its answer has neither a token nor a certificate with its key');

@@ -3,7 +3,7 @@ import type { CallOptions, KubernetesConnection } from './kubernetes-connection.
 import type { ExecResult, ExecTarget } from './kubernetes-exec.ts';
 import { pathOf, resources } from './kubernetes-list.ts';
 
-/** One pod and no other: a replacement of the same name has another uid. */
+/** One specific pod: a replacement with the same name has a different uid. */
 export interface PodRef {
   readonly namespace: string;
   readonly name: string;
@@ -11,11 +11,11 @@ export interface PodRef {
 }
 
 export interface EndOptions extends CallOptions {
-  /** In place of the pod's own terminationGracePeriodSeconds. */
+  /** Overrides the pod's own terminationGracePeriodSeconds. */
   readonly graceSeconds?: number | undefined;
 }
 
-/** What a container may take of its node's CPU, as its spec writes it: `500m`. What is left out stays as it is. */
+/** A container's CPU limit and request, as in its spec: `500m`. An omitted value stays unchanged. */
 export interface CpuAmounts {
   readonly limit: string;
   readonly request?: string | undefined;
@@ -23,21 +23,21 @@ export interface CpuAmounts {
 
 /** Calls that change single pods. */
 export interface KubernetesPods {
-  /** @throws KubernetesFailure: 404 when it is gone, 409 when another has its name by now */
+  /** @throws KubernetesFailure: 404 when it is gone, 409 when another pod now has its name */
   deletePod(pod: PodRef, options?: EndOptions): Promise<void>;
   /**
-   * Asks for an eviction, as `kubectl drain` does; a dry run only asks whether it would be allowed, and uses no budget up.
+   * Requests an eviction, as `kubectl drain` does; a dry run only checks whether it would be allowed, and uses none of the budget.
    *
    * @throws KubernetesFailure: 429 with reason DisruptionBudget when a budget forbids it now
    */
   evictPod(pod: PodRef, options?: EndOptions & { readonly dryRun?: boolean }): Promise<void>;
-  /** Undefined when it is gone, or another has its name. */
+  /** The uid of the pod that has this name now. @throws KubernetesFailure: 404 when there is none */
   podUid(pod: Omit<PodRef, 'uid'>, options?: CallOptions): Promise<string>;
   /**
-   * Changes what a container may take of its node's CPU while it runs, as `kubectl patch --subresource resize` does. That
-   * the API has it says nothing yet: it is the pod's kubelet that does it, and says in the status what has come of it.
+   * Changes a running container's CPU, as `kubectl patch --subresource resize` does. The API accepting it proves nothing yet: the pod's kubelet
+   * applies it, and reports the result in the status.
    *
-   * @returns the pod as the API has it from now on; as it would be for a dry run
+   * @returns the updated pod; for a dry run, as it would be
    * @throws KubernetesFailure: 404 when it is gone, or the API is older than 1.33; a conflict when another has its name by now, or
    * `resourceVersion` is given and no longer the pod's; 422 for what can't be changed while it runs
    */
@@ -48,7 +48,7 @@ export interface KubernetesPods {
 export function podCalls(connection: KubernetesConnection): KubernetesPods {
   return {
     async deletePod({ namespace, name, uid }, { graceSeconds, ...options } = {}) {
-      // Everything in the body: beside one, the server forgets what the query says.
+      // Everything goes in the body: if there is one, the server ignores the query.
       const body = { apiVersion: 'v1', kind: 'DeleteOptions', preconditions: { uid }, ...(graceSeconds === undefined ? {} : { gracePeriodSeconds: graceSeconds }) };
       await connection.request({ verb: 'delete', resource: 'pods', namespace, name, method: 'DELETE', path: pathOf(resources.pods, namespace, name), body }, options);
     },
@@ -71,7 +71,7 @@ export function podCalls(connection: KubernetesConnection): KubernetesPods {
       const changed = { limits: { cpu: limit }, ...(request === undefined ? {} : { requests: { cpu: request } }) };
       const body = { metadata: { uid, ...(resourceVersion === undefined ? {} : { resourceVersion }) }, spec: { containers: [{ name: container, resources: changed }] } };
       const path = pathOf(resources.pods, namespace, name, 'resize');
-      // Containers are a list: only a strategic patch leaves the others, and what else this one has, as they are.
+      // Containers are a list: only a strategic patch leaves the other containers, and this one's other fields, unchanged.
       const how = { method: 'PATCH', contentType: 'application/strategic-merge-patch+json', ...(dryRun ? { query: { dryRun: 'All' } } : {}) } as const;
       return connection.request<V1Pod>({ verb: 'patch', resource: 'pods/resize', namespace, name, path, body, ...how }, options);
     },

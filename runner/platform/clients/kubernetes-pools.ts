@@ -1,14 +1,14 @@
 import type { KubeConfig } from '@kubernetes/client-node';
 import type { AgentOptions } from 'node:https';
 
-/** What of undici is used here. */
+/** The part of undici that is used here. */
 interface Pool {
-  /** Once all that is asked has been answered. */
+  /** Waits until all pending requests are answered. */
   close(): Promise<void>;
   destroy(): Promise<void>;
 }
 
-/** The library's ways to make connections, which its types keep to themselves. */
+/** The library's methods for making connections, which its types keep private. */
 interface Making {
   createDispatcher(cluster: unknown, options: AgentOptions): Pool | undefined;
   createAgent(cluster: unknown, options: AgentOptions): unknown;
@@ -16,8 +16,8 @@ interface Making {
 }
 
 /**
- * The library makes a new pool of connections for each request, so that none is ever used twice: here one is kept for as
- * long as certificates are the same. Commands in containers have the opposite: one agent for ever, whatever was renewed.
+ * The library creates a new connection pool for each request, so no connection is ever reused; this keeps one for as long as the certificates stay
+ * the same. For commands in containers it does the opposite, and keeps one agent forever, even after a renewal.
  */
 export function keepConnections(config: KubeConfig): { close(): Promise<void> } {
   const making = config as unknown as Making;
@@ -27,7 +27,7 @@ export function keepConnections(config: KubeConfig): { close(): Promise<void> } 
   making.createDispatcher = (cluster, options) => {
     const identity = [options.ca, options.cert, options.key].map(String).join('\n');
     if (kept?.identity === identity) return kept.pool;
-    // Somebody may just be about to ask through the last one; it lets go of idle connections by itself.
+    // A request may be about to use the previous pool, which closes its idle connections by itself.
     const [oldest] = pools;
     if (oldest && oldest !== kept?.pool) oldest.close().then(() => pools.delete(oldest), () => pools.delete(oldest));
     const pool = createDispatcher(cluster, options);

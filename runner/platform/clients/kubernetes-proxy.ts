@@ -3,10 +3,10 @@ import { ExpectedError } from '../../core/index.ts';
 import type { Variables } from './proxy.ts';
 
 /**
- * The proxy to a server by the variables of this process, as kubectl and all programs in Go read them: capitals first,
- * NO_PROXY with addresses, networks and domains, and never for this machine itself.
+ * The proxy for a server according to this process's variables, read the way kubectl and other Go programs do: upper case first, NO_PROXY with
+ * addresses, networks and domains, and never for this machine.
  *
- * @throws ExpectedError when it is none that can be used; its text may hold a password, and is not shown
+ * @throws ExpectedError if it isn't usable; its value may contain a password, so it isn't shown
  */
 export function proxyByVariables(server: URL, variables: Variables): string | undefined {
   const names = server.protocol === 'https:' ? ['HTTPS_PROXY', 'https_proxy'] : ['HTTP_PROXY', 'http_proxy'];
@@ -15,7 +15,7 @@ export function proxyByVariables(server: URL, variables: Variables): string | un
   const text = variables[name]!;
   const proxy = /^\w+:\/\//.test(text) ? text : `http://${text}`;
   if (isProxy(proxy)) return proxy;
-  throw new ExpectedError(`the variable ${name} names no proxy that can be used for Kubernetes; give one such as http://proxy.example.com:3128, or name ${server.hostname} in NO_PROXY`);
+  throw new ExpectedError(`the variable ${name} is not a usable proxy for Kubernetes; give one such as http://proxy.example.com:3128, or add ${server.hostname} to NO_PROXY`);
 }
 
 export function isProxy(text: string): boolean {

@@ -3,7 +3,7 @@ const factors: Readonly<Record<string, number>> = {
   Ki: 2 ** 10, Mi: 2 ** 20, Gi: 2 ** 30, Ti: 2 ** 40, Pi: 2 ** 50, Ei: 2 ** 60,
 };
 
-/** A quantity as Kubernetes writes it, `500m` or `2Gi`, as a number; 0 for none, and for a unit that there isn't. */
+/** A quantity as Kubernetes writes it, `500m` or `2Gi`, as a number; 0 for none, and for an unknown unit. */
 export function amountOf(quantity: string | number | undefined): number {
   const [, number = '0', unit = ''] = /^([+-]?[\d.]+(?:[eE][+-]?\d+)?)([A-Za-z]*)$/.exec(String(quantity ?? 0)) ?? [];
   return Number(number) * (factors[unit] ?? 0);

@@ -1,13 +1,13 @@
 import type { V1Container, V1PodSpec, V1Probe } from '@kubernetes/client-node';
 import type { PodQuestion } from '../../core/index.ts';
 
-/** Nobody is given up sooner than this, in milliseconds. */
+/** The minimum timeout, in milliseconds. */
 const leastMs = 1_000;
 
-/** There may be ten thousand pods, and hardly more questions than workloads: those that are equal are one. */
+/** There may be ten thousand pods but hardly more distinct checks than workloads, so equal ones are shared. */
 const known = new Map<string, PodQuestion>();
 
-/** How a pod can be asked: as its readiness check does, or else by a connection to its first port. */
+/** How a pod can be checked: like its readiness probe, or else by connecting to its first port. */
 export function questionOf(spec: V1PodSpec | undefined): PodQuestion | undefined {
   const containers = spec?.containers ?? [];
   const [checked] = containers.flatMap((container) => checkOf(container) ?? []);

@@ -11,7 +11,7 @@ export interface Access {
   readonly namespace: string | undefined;
 }
 
-/** Whether these credentials may do it, as the API server itself says. Everybody who is known may ask that. */
+/** Whether these credentials may do it, according to the API server. Any authenticated user may ask that. */
 export async function mayWe({ apiGroup, resource, verb, namespace }: Access, connection: Pick<KubernetesConnection, 'request'>, options?: CallOptions): Promise<boolean> {
   const [name, subresource] = resource.split('/');
   const resourceAttributes = {
@@ -34,7 +34,7 @@ export async function mayWe({ apiGroup, resource, verb, namespace }: Access, con
   return status?.allowed ?? false;
 }
 
-/** What the API server says that it is, with its build: two may have one version. */
+/** The API server's version, with its build: two builds may have the same version. */
 export async function versionOf(connection: KubernetesConnection, options?: CallOptions): Promise<string | undefined> {
   const { gitVersion, gitCommit = '' } = await connection.request<{ gitVersion?: string; gitCommit?: string }>({ verb: 'get', resource: '', path: '/version' }, options);
   return gitVersion && `${gitVersion} (${gitCommit.slice(0, 7)})`;
@@ -59,11 +59,11 @@ export async function whoAreWe(connection: KubernetesConnection, options?: CallO
  * Where objects of a kind are listed when nobody names a namespace.
  *
  * @param allowed the namespaces that the environment allows
- * @returns undefined: in the whole cluster; those that are allowed where these credentials may not
+ * @returns undefined for the whole cluster; the allowed namespaces if these credentials can't list cluster-wide
  */
 export async function whereToList(resource: Resource, allowed: readonly string[] | undefined, connection: Pick<KubernetesConnection, 'request'>, options?: CallOptions): Promise<readonly string[] | undefined> {
   if (!allowed || allowed.length === 0) return undefined;
-  // Asked, not tried: a refusal would look like an attack in the audit log.
+  // Ask instead of trying: a refusal would look like an attack in the audit log.
   const everywhere = await mayWe({ apiGroup: groupOf(resource), resource: resource.name, verb: 'list', namespace: undefined }, connection, options);
   return everywhere ? undefined : allowed;
 }

@@ -13,13 +13,13 @@ export interface HiddenCredentials {
   readonly context: string;
   readonly mask: Mask;
   readonly plugin: CredentialPlugin | undefined;
-  /** Written out beside a file that goes first. */
+  /** The inline token given alongside a token file, which takes precedence. */
   readonly spareToken: string | undefined;
 }
 
 /**
- * Has the mask hide the secrets of a kubeconfig's chosen user: its token, password and client key, and from now on whatever
- * its exec plugin or token file answers with, when it does.
+ * Masks the secrets of a kubeconfig's selected user: its token, password and client key, and from now on whatever its exec plugin or token file
+ * returns.
  *
  * @param config its current context is set
  * @throws ExpectedError for a secret that can't be hidden
@@ -49,10 +49,10 @@ export async function hideCredentials(config: KubeConfig, { context, mask, plugi
   hideWhatComes(config, hide, `context ${context}: ${plugin === undefined ? 'its user' : `exec plugin ${plugin.command}`}`);
 }
 
-/** Of the library's way to fill in what a request is authenticated with. */
+/** The library's method that fills in a request's credentials. */
 type Apply = (options: { headers?: Record<string, unknown>; key?: unknown }) => Promise<void>;
 
-/** Each request asks the library for credentials anew, as plugins' tokens expire; here they pass. */
+/** Each request gets its credentials from the library again, since plugin tokens expire; this intercepts them. */
 function hideWhatComes(config: KubeConfig, hide: (secret: string | undefined, what: string) => void, whose: string): void {
   const hooked = config as unknown as { applyOptions: Apply };
   const apply = hooked.applyOptions.bind(config);
@@ -60,7 +60,7 @@ function hideWhatComes(config: KubeConfig, hide: (secret: string | undefined, wh
     try {
       await apply(options);
     } catch (error) {
-      // What could not be parsed is quoted in the error, and may be the token.
+      // The error quotes the unparsable text, which may be the token.
       const why = error instanceof SyntaxError ? 'its answer is not JSON' : messageOf(error).trim().slice(0, 400);
       throw new ExpectedError(`Kubernetes: ${whose} gave no credentials: ${why}`, undefined, error instanceof SyntaxError ? {} : { cause: error });
     }

@@ -1,6 +1,6 @@
 /**
- * What the library for Kubernetes sends its requests with: its own undici, of which two files are enough where there is no proxy,
- * and what it has for proxies, loaded by whoever has one. All of it at once takes a fifth of a command's start.
+ * The transports for the Kubernetes library: its own undici, of which two files are enough without a proxy, and its proxy support, loaded only if
+ * needed. Loading all of it would take a fifth of a command's start-up time.
  */
 import { createRequire } from 'node:module';
 
@@ -13,9 +13,9 @@ interface Options {
 const require = createRequire(createRequire(import.meta.url).resolve('@kubernetes/client-node'));
 
 /**
- * No HTTP/2, which API servers would choose. undici resets a stream whose body is still on its way without telling the server
- * (`abort` in its client-h2.js); when that stream's turn comes, Node writes empty frames for it for ever, in one native call
- * that takes all memory. And all questions would share one connection, the undo's with those of a watch that hangs.
+ * No HTTP/2, which API servers would choose. undici resets a stream whose body is still in flight without telling the server (`abort` in its
+ * client-h2.js); when that stream's turn comes, Node writes empty frames for it forever, in one native call that takes all memory. Also, all requests
+ * would share one connection, so an undo could be stuck with a hung watch.
  */
 const http1 = { allowH2: false } as const;
 
@@ -29,7 +29,7 @@ export const fetch: unknown = (require('undici/lib/web/fetch/index.js') as { rea
 
 export const ProxyAgent = later(() => {
   const Proxy = require('undici/lib/dispatcher/proxy-agent.js') as Constructor;
-  // As undici's own index does, which loads all else of it: an agent asks the proxy by `connect`.
+  // As undici's own index does, which would load everything else too: an agent calls the proxy with `connect`.
   const { prototype } = require('undici/lib/dispatcher/dispatcher.js') as Constructor & { readonly prototype: object };
   Object.assign(prototype, require('undici/lib/api/index.js'));
   return class extends Proxy {
@@ -46,7 +46,7 @@ export const SocksClient = {
   },
 };
 
-/** A class that is loaded when its first object is made. */
+/** A class that is loaded when it is first instantiated. */
 function later(load: () => new (options: never) => object): Constructor {
   return class {
     constructor(...args: readonly unknown[]) {

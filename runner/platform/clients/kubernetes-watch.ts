@@ -12,7 +12,7 @@ export interface WatchInput<T> {
   readonly api: KubernetesApi;
   readonly clock: Clock;
   readonly scope: WatchScope;
-  /** Makes an object of the API small. */
+  /** Reduces an API object to the fields we need. */
   shrink(raw: never): T;
   /** A line for the journal. */
   note(text: string): void;
@@ -22,7 +22,7 @@ export interface OpenCollection<T extends WatchedObject> extends WatchedCollecti
   close(): Promise<void>;
 }
 
-/** What one answer may hold. A collection with more is large: it is never listed a second time unless it must be. */
+/** The page size. A collection with more objects is large, and is only listed again if it has to be. */
 const pageSize = 500;
 const openDeadlineMs = 5_000;
 const checkDeadlineMs = 2_000;
@@ -31,18 +31,18 @@ const checksAtOnce = 3;
 const lastsMs = { small: 10_000, large: 4_000 };
 const overdueMs = 2_000;
 /**
- * A watch of a large collection that tells nothing is compared with all versions: one stream for this long where bookmarks are known to
- * come, all of them together for longer.
+ * When a watch of a large collection is silent, it is compared with a full list of versions: after `stream` on one stream if the server is known to
+ * send bookmarks, or after the longer times across streams.
  */
 const silentMs = { stream: 3_500, all: 10_000, withoutBookmarks: 60_000 };
-/** How long a watch may take to deliver what a list shows: waited for in these steps, then it has stalled. */
+/** How long a watch may take to deliver what a list shows, waited in these steps; after that it has stalled. */
 const graceMs = [0, 50, 150, 300];
-/** A watch that is opened again begins with what it missed; of a large collection nobody can tell when that is over. */
+/** A reopened watch first replays what it missed; for a large collection there is no way to tell when that is over. */
 const replayMs = 100;
 const tickMs = 50;
 const lateMs = 20;
 const retry = { firstMs: 20, mostMs: 1_000 };
-/** A watch that ended sooner than this was no good: it is opened again with more and more patience. */
+/** A watch that ends sooner than this has failed, and is reopened with back-off. */
 const shortMs = 200;
 const sayAgainMs = 60_000;
 
@@ -51,17 +51,16 @@ interface RawEvent {
   readonly object: { readonly metadata?: { readonly uid: string; readonly resourceVersion: string }; readonly code?: number; readonly message?: string };
 }
 
-/** The position has been forgotten by the server, or the watch is not believed any more: the list has to be asked. */
+/** The server no longer has the watch's position, or the watch is no longer trusted: list again. */
 class ListAgain extends Error {}
 
 /**
- * Lists a collection once, in pages, and follows it from there. A watch that ends goes on where it was; one whose place
- * is forgotten (410) begins with the list.
+ * Lists a collection once, in pages, and follows it from there. A watch that ends resumes where it left off; if its position has expired (410), it
+ * lists again.
  *
- * Silence of a watch says nothing: it may have stalled. So an independent read confirms what it told, all the time: for
- * small collections by comparing all versions, for large ones by the server's answering and by bookmarks that must come.
- * What is not confirmed is in doubt; what turns out to have been missed makes it list again. The decision file is
- * `docs/decisions.md`.
+ * A silent watch proves nothing: it may have stalled. So an independent read keeps confirming it: for small collections by comparing all versions,
+ * for large ones by checking that the server answers and that bookmarks arrive. Anything unconfirmed is in doubt, and a missed change causes a new
+ * list. See `docs/decisions.md`.
  *
  * @throws KubernetesFailure when it can't be listed
  */
@@ -79,17 +78,17 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
   readonly #closed = new AbortController();
   readonly #listeners = new Set<(change: Change<T>) => void>();
   readonly #waiting = new Set<() => void>();
-  /** The newest resourceVersion that was told of. */
+  /** The newest resourceVersion received. */
   #heard = '';
   #listAgain = false;
   /** Ends the stream that is open. */
   #stream: AbortController | undefined;
   #openedMs = 0;
-  /** When something was told, a bookmark perhaps. */
+  /** When the last event or bookmark arrived. */
   #heardMs = 0;
   #sendsBookmarks = false;
   #broken = false;
-  /** The stream that is open has made up for what it missed. */
+  /** The open stream has caught up with what it missed. */
   #whole = false;
   #why = '';
   /** When a list last agreed with `items`. For a large collection, that list has only one object. */
@@ -100,10 +99,10 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
   #checking = 0;
   #comparesAll = false;
   #checkWhy: string | undefined;
-  /** How long a change may have been under way, from how long questions take. */
+  /** How long a change may have been in transit, estimated from request latency. */
   #lagMs = 50;
   #tickedMs: number;
-  /** When this process is known to have looked at its sockets. */
+  /** When this process is known to have last read its sockets. */
   #presentMs: number;
   #takeBackTick = (): void => {};
   #saidMs = Number.NEGATIVE_INFINITY;
@@ -128,7 +127,7 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
     if (!this.#stream) return `the watch of ${resource} is interrupted${this.#why && `: ${this.#why}`}`;
     if (!this.#whole) {
       const which = `${resource}${namespace === undefined ? '' : ` in ${namespace}`}`;
-      return this.#checkWhy === undefined ? `the API server has not confirmed yet what it tells of ${which}` : `the API server does not list ${which}: ${this.#checkWhy}`;
+      return this.#checkWhy === undefined ? `the API server has not yet confirmed the watch of ${which}` : `the API server does not list ${which}: ${this.#checkWhy}`;
     }
     if (this.#input.clock.now() - this.#confirmedMs! <= 2.5 * this.#checkEveryMs()) return undefined;
     return `the watch of ${resource} is silent, and the list does not answer${this.#checkWhy === undefined ? '' : `: ${this.#checkWhy}`}`;
@@ -194,7 +193,7 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
     }
   }
 
-  /** @returns false when all has ended meanwhile */
+  /** @returns false if the watch was closed in the meantime */
   async #nap(durationMs: number): Promise<boolean> {
     try {
       await this.#input.clock.sleep(durationMs, this.#closed.signal);
@@ -204,7 +203,7 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
     return !this.#closed.signal.aborted;
   }
 
-  /** All pages. What differs from what was known is told as changes. */
+  /** Lists all pages, and reports any differences as changes. */
   async #list(): Promise<void> {
     const { api, clock, scope, shrink } = this.#input;
     const askedMs = clock.now();
@@ -245,7 +244,7 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
     const bytes = await api.stream({ ...this.#call, verb: 'watch', query }, { signal, deadlineMs: openDeadlineMs });
     this.#stream = stream;
     this.#openedMs = clock.now();
-    // While nothing could be opened, nothing could be heard.
+    // Silence doesn't count while no stream could be opened.
     if (this.#broken) this.#heardMs = this.#openedMs;
     this.#broken = false;
     this.#check();
@@ -291,7 +290,7 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
     if (this.#whole && this.#isLarge()) this.#completeMs = this.#notYetMs(this.#input.clock.now());
   }
 
-  /** As far back as a change that arrives now can have happened. */
+  /** The earliest time at which a change that arrives now can have happened. */
   #notYetMs(seenMs: number): number {
     if (!this.#whole) return Math.min(this.#completeMs, seenMs);
     return Math.max(this.#completeMs, Math.min(seenMs - this.#lagMs, this.#presentMs));
@@ -302,8 +301,8 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
       try {
         listener(change);
       } catch (error) {
-        // One that fails must not end the watch for the others, and must not fail unheard.
-        this.#input.note(`a change of ${this.#call.resource} could not be taken in: ${messageOf(error)}`);
+        // A failing listener must not end the watch for the others, or fail silently.
+        this.#input.note(`a change to ${this.#call.resource} could not be processed: ${messageOf(error)}`);
       }
     }
   }
@@ -311,7 +310,7 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
   #tick(): void {
     const { clock } = this.#input;
     const nowMs = clock.now();
-    // After a stall timers run before sockets are read: what is read now came while nobody looked.
+    // After a stall, timers run before sockets are read: data read now may have arrived at any time during the stall.
     this.#presentMs = nowMs - this.#tickedMs > tickMs + lateMs ? this.#tickedMs : nowMs;
     this.#tickedMs = nowMs;
     const large = this.#isLarge();
@@ -344,7 +343,7 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
       .then(conclude, () => conclude(false));
   }
 
-  /** Whether the watch tells all that a list shows, in time. */
+  /** Whether the watch delivers everything that a list shows, in time. */
   async #catchesUp(snapshot: Snapshot): Promise<boolean> {
     for (const napMs of graceMs) {
       if (napMs > 0 && !(await this.#nap(napMs))) return false;
@@ -370,7 +369,7 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
     );
   }
 
-  /** Asks the list, beside the watch, and waits until the watch has told all that the list shows. */
+  /** Lists independently of the watch, and waits until the watch has delivered everything that the list shows. */
   async #compare(): Promise<void> {
     const { api, clock, scope } = this.#input;
     const askedMs = clock.now();
@@ -393,7 +392,7 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
     if (nowMs - this.#saidMs > sayAgainMs) {
       this.#saidMs = nowMs;
       const where = scope.namespace === undefined ? '' : ` in namespace ${scope.namespace}`;
-      note(`the watch of ${scope.collection}${where} had stalled: it was open, and did not tell what the list shows; the list is asked again`);
+      note(`the watch of ${scope.collection}${where} had stalled: it was open, but missed changes that the list shows; listing again`);
     }
     this.#whole = false;
     this.#listAgain = true;

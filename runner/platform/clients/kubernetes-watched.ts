@@ -3,7 +3,7 @@ import { keptByFinalizer, type CollectionName, type WatchedLease, type WatchedNo
 import { nodeOf, ownerOf, podOf } from './kubernetes-objects.ts';
 import { noticedMs } from './kubernetes-question.ts';
 
-/** How the objects of each collection are made small: there may be ten thousand, of some kilobytes each. */
+/** Reduces each collection's objects to the fields we need: there may be ten thousand, of several kilobytes each. */
 export const shrinkers: { readonly [C in CollectionName]: (raw: never) => WatchedObjects[C] } = {
   pods: watchedPod,
   nodes: watchedNode,
@@ -41,7 +41,7 @@ function watchedPod(raw: V1Pod): WatchedPod {
     started: containers.length > 0 && hasRun,
     address,
     question,
-    // One that has ended is seen at once.
+    // A container that has exited is noticed at once.
     noticedMs: containers.every(({ state }) => state?.running) ? noticedMs(raw.spec) : 0,
     ...(apart && { apart }),
     ...(waits === undefined ? {} : { waits }),
@@ -49,12 +49,12 @@ function watchedPod(raw: V1Pod): WatchedPod {
   };
 }
 
-/** A grace of 0 means that its kubelet is done with it, or is not waited for: only finalizers keep it then. */
+/** A grace period of 0 means that its kubelet is done with it, or isn't waited for: then only finalizers keep it. */
 function whyKept({ metadata: { deletionGracePeriodSeconds, finalizers = [] } = {} }: V1Pod): string | undefined {
   return deletionGracePeriodSeconds === 0 && finalizers.length > 0 ? `${keptByFinalizer}: ${finalizers.join(', ')}` : undefined;
 }
 
-/** What every container waits for on its way. */
+/** The reasons that every container waits for during start-up. */
 const ordinary = new Set(['ContainerCreating', 'PodInitializing']);
 
 /** The reason and the message of the container that can't run, or of the scheduler that finds no node. */
@@ -90,7 +90,7 @@ function watchedWorkload(kind: string, { metadata, spec, status }: V1Deployment 
   };
 }
 
-/** Whoever has set the number of replicas last. Lists leave it out, watches don't. */
+/** Who last set the number of replicas. Lists omit this; watches don't. */
 function scalerOf(metadata: V1ObjectMeta | undefined): string | undefined {
   const setters = (metadata?.managedFields ?? []).filter(({ fieldsV1 }) => 'f:replicas' in ((fieldsV1 as { 'f:spec'?: object } | undefined)?.['f:spec'] ?? {}));
   return setters.sort((a, b) => (String(a.time) < String(b.time) ? 1 : -1))[0]?.manager;
@@ -107,7 +107,7 @@ function watchedDaemonSet({ metadata, spec, status }: V1DaemonSet): WatchedWorkl
     ref: `daemonset/${identity.name}`,
     desired: status?.desiredNumberScheduled ?? 0,
     updated: status?.updatedNumberScheduled ?? 0,
-    // A node has one, the old or the new.
+    // A node has one pod, old or new.
     all: status?.updatedNumberScheduled ?? 0,
     ready: status?.numberReady ?? 0,
     available: status?.numberAvailable ?? 0,
@@ -126,7 +126,7 @@ function watchedSlice({ metadata, endpoints }: V1EndpointSlice): WatchedSlice {
       address: addresses[0] ?? '',
       podUid: targetRef?.uid,
       node: nodeName,
-      // Left out or null means ready, as far as anybody knows.
+      // Missing or null means unknown, which counts as ready.
       ready: conditions?.ready !== false,
     })),
   };

@@ -11,7 +11,7 @@ export interface WatchesInput {
   /** Connects when it is first needed. */
   api(): Promise<Pick<KubernetesConnection, 'request' | 'stream' | 'clockAheadMs'>>;
   readonly clock: Clock;
-  /** Those that the environment allows: what is watched of a scope without one, where these credentials may not watch the whole cluster. */
+  /** The namespaces that the environment allows: watched for a scope without a namespace, if these credentials can't watch cluster-wide. */
   readonly namespaces?: readonly string[] | undefined;
   /** A line for the journal. */
   note(text: string): void;
@@ -21,20 +21,20 @@ export interface WatchesInput {
 export function watchCluster({ api, clock, namespaces, note }: WatchesInput): ClusterWatch {
   const opened = new Map<string, Promise<OpenCollection<WatchedObject>>>();
   let toldSkew = false;
-  /** The scopes that a scope means, for these credentials. */
+  /** The scopes that a scope expands to with these credentials. */
   const scopesOf = async <C extends CollectionName>(scope: WatchScope<C>): Promise<readonly WatchScope<C>[]> => {
     if (scope.namespace !== undefined || scope.collection === 'nodes') return [scope];
     const places = await whereToList(resources[scope.collection], namespaces, await api());
     return places?.map((namespace) => ({ ...scope, namespace })) ?? [scope];
   };
   const begin = async (scope: WatchScope): Promise<OpenCollection<WatchedObject>> => {
-    // Loaded when it is needed: it is heavy for those who only name this room.
+    // Loaded on demand: it is too heavy for code that merely imports this room.
     const [connected, { watchCollection }, scopes] = await Promise.all([api(), import('./kubernetes-watch.ts'), scopesOf(scope)]);
     const parts = await Promise.all(scopes.map((one) => watchCollection<WatchedObject>({ api: connected, clock, scope: one, shrink: shrinkers[one.collection], note })));
     const collection = parts.length === 1 ? parts[0]! : joined(parts);
     const skew = skewInWords(connected.clockAheadMs());
-    // What the API dates (creation, transitions) is never reckoned with; a reader who compares it has to know.
-    if (skew !== undefined && !toldSkew) note(`Kubernetes: ${skew}; all times of this run are this machine's`);
+    // We never calculate with the API's timestamps (creation, transitions), but a reader who compares them needs to know.
+    if (skew !== undefined && !toldSkew) note(`Kubernetes: ${skew}; all times in this run are by this machine's clock`);
     toldSkew ||= skew !== undefined;
     return collection;
   };
@@ -51,7 +51,7 @@ export function watchCluster({ api, clock, namespaces, note }: WatchesInput): Cl
       return lists.flatMap(({ items }) => items);
     },
     async close() {
-      // One that could not be opened has told whoever asked for it.
+      // One that failed to open has already reported that to its caller.
       const collections = await Promise.allSettled(opened.values());
       await Promise.all(collections.flatMap((one) => (one.status === 'fulfilled' ? [one.value.close()] : [])));
     },

@@ -7,18 +7,18 @@ import { listAll, pathOf, resources, type Scope } from './kubernetes-list.ts';
 import { daemonSetOf, deploymentOf, namespaceOf, nodeOf, podOf, replicaSetOf, statefulSetOf } from './kubernetes-objects.ts';
 import { podCalls, type KubernetesPods } from './kubernetes-pods.ts';
 
-/** The API's own objects, for those who change single ones, or keep other parts of them than drills need. */
+/** The API's own types, for code that changes single objects or needs more of them than drills do. */
 export type {
   V1Container, V1DaemonSet, V1Deployment, V1EndpointSlice, V1Job, V1NetworkPolicy, V1Node, V1NodeSelector, V1PersistentVolume, V1PersistentVolumeClaim, V1Pod, V1PodDisruptionBudget, V1PodSpec, V1ReplicaSet, V1Service, V1StatefulSet,
 } from '@kubernetes/client-node';
 
 export interface KubernetesClient extends KubernetesPods, KubernetesChanges {
-  /** For what reads and watches by itself. */
+  /** For code that reads and watches directly. */
   readonly connection: KubernetesConnection;
-  /** The uid of namespace kube-system, which stands for the cluster. */
+  /** The uid of namespace kube-system, which identifies the cluster. */
   clusterUid(options?: CallOptions): Promise<string>;
   /**
-   * All that drills can hit, in pages, each object made small as its page arrives.
+   * Everything that drills can hit, listed in pages, each object reduced as its page arrives.
    *
    * @param options `namespaces`: whose pods and workloads are listed; all when left out
    */
@@ -35,7 +35,7 @@ export async function connectKubernetes(environment: KubernetesEnvironment, opti
   return clientOn(await openKubernetes(environment, options));
 }
 
-/** The calls, on a connection that is there. */
+/** The calls, on an existing connection. */
 export function clientOn(connection: KubernetesConnection): KubernetesClient {
   const client: KubernetesClient = {
     ...podCalls(connection),
@@ -48,7 +48,7 @@ export function clientOn(connection: KubernetesConnection): KubernetesClient {
     },
     async cluster({ namespaces: places, ...options } = {}) {
       const scopes: readonly Scope[] = places?.map((namespace) => ({ namespace })) ?? [{}];
-      // Of pods there are most by far: they are asked for at once, and learn their zones afterwards.
+      // Pods are by far the most numerous, so they are requested right away and get their zones afterwards.
       const [namespaces, nodes, workloads, found] = await Promise.all([
         client.namespaces(options),
         client.nodes(options),

@@ -11,9 +11,9 @@ export interface TargetGroup {
   readonly targetType: string;
   /** The ARNs of the load balancers that send to it. */
   readonly balancers: readonly string[];
-  /** How its targets are asked whether they are healthy, but for the port; left out by those that don't tell, and where that isn't by TCP. */
+  /** Its health check, without the port; omitted if it isn't reported, or isn't TCP-based. */
   readonly check?: Omit<PodQuestion, 'port'>;
-  /** How long a target may have been down before it is called unhealthy, in milliseconds; left out by those that don't tell. */
+  /** How long a target may be down before it is reported unhealthy, in milliseconds; omitted if unknown. */
   readonly noticedMs?: number;
 }
 
@@ -22,7 +22,7 @@ export interface LoadBalancer {
   readonly name: string;
   /** `application`, `network` or `gateway` */
   readonly type: string;
-  /** Those that it has addresses in. */
+  /** The zones that it has addresses in. */
   readonly zones: readonly string[];
   /** The name by which clients reach it. */
   readonly dnsName?: string;
@@ -32,21 +32,21 @@ export interface RegisteredTarget {
   /** `i-…`, or an address. */
   readonly id: string;
   readonly port?: number;
-  /** The one that its health is asked at. */
+  /** The health check port. */
   readonly checkPort?: number;
-  /** Told of addresses alone; `all` for one outside of the VPC. */
+  /** Only reported for IP targets; `all` for one outside the VPC. */
   readonly zone?: string;
   /** `initial`, `healthy`, `unhealthy`, `unused`, `draining`, `unavailable`, … */
   readonly state: string;
 }
 
-/** Elastic Load Balancing, version 2: application, network and gateway load balancers. All of it only looks. */
+/** Elastic Load Balancing, version 2: application, network and gateway load balancers. All calls are read-only. */
 export interface LoadBalancingClient {
   targetGroups(signal?: AbortSignal): Promise<TargetGroup[]>;
   balancers(signal?: AbortSignal): Promise<LoadBalancer[]>;
-  /** Those of one group, by its ARN; none where it was deleted meanwhile. */
+  /** The targets of one group, by its ARN; none if it has been deleted. */
   targets(group: string, signal?: AbortSignal): Promise<RegisteredTarget[]>;
-  /** What is set of a target group or a load balancer, by its ARN: `load_balancing.cross_zone.enabled` and others. */
+  /** The attributes of a target group or a load balancer, by its ARN: `load_balancing.cross_zone.enabled` and others. */
   attributes(arn: string, signal?: AbortSignal): Promise<ReadonlyMap<string, string>>;
   /** The tags of a target group or a load balancer, by its ARN. */
   tags(arn: string, signal?: AbortSignal): Promise<Readonly<Record<string, string>>>;
@@ -66,7 +66,7 @@ export async function connectLoadBalancing(aws: AwsEnvironment, hooks: AwsHooks)
       return await calling(aws, action, signal, work);
     } catch (error) {
       signal?.throwIfAborted();
-      // What stands in for AWS at `aws.endpoint` may know EC2 and no load balancers: then there is an answer, and it is no.
+      // An emulator at `aws.endpoint` may support EC2 but not load balancers: it then answers with an error.
       const wasAnswered = (error as { $metadata?: { httpStatusCode?: number } }).$metadata?.httpStatusCode !== undefined;
       if (error instanceof ExpectedError || !wasAnswered) throw error;
       throw new ExpectedError(`AWS ${action}: ${messageOf(error)} (${codeOf(error)})`, exitCodes.inconclusive, { cause: error });
@@ -131,7 +131,7 @@ export async function connectLoadBalancing(aws: AwsEnvironment, hooks: AwsHooks)
 
 function healthCheckOf({ ProtocolVersion = 'HTTP1', HealthCheckProtocol: by, HealthCheckPath: path = '/', Matcher, ...check }: SdkTargetGroup): Pick<TargetGroup, 'check' | 'noticedMs'> {
   const { HealthCheckIntervalSeconds: every, HealthCheckTimeoutSeconds: timeout = 5, UnhealthyThresholdCount: failures = 2 } = check;
-  // Those of HTTP/2 and gRPC need a client that speaks them: whether somebody listens has to do.
+  // HTTP/2 and gRPC checks need a client that speaks them, so we settle for checking that the port is open.
   const isHttp = by?.startsWith('HTTP') && ProtocolVersion === 'HTTP1';
   const isTcp = by !== undefined && (by.startsWith('HTTP') || by === 'TCP' || by === 'TLS');
   return {

@@ -3,25 +3,24 @@ import { quoted } from '../../../scenarios/shell.ts';
 import { notesServices, revivesServices, startedAgain } from './machine-services.ts';
 
 /**
- * Something that a fault changes on a machine, as scripts for its `/bin/sh`. They run in the change's own folder there, which is in memory
- * and is removed in the end: what `begin` writes into it, the others find.
+ * A change that a fault makes on a machine, as scripts for its `/bin/sh`. They run in the change's own folder there, which is in memory and is removed
+ * at the end, so the other scripts can read what `begin` writes to it.
  */
 export interface MachineChange {
   /** Names the folder: the same for the same fault of the same run. */
   readonly key: string;
-  /** Whose it is, for a sweep that has no journal. */
+  /** Its owner, for a sweep that has no journal. */
   readonly tags: Readonly<Record<string, string>>;
-  /** Restored by the machine itself after this time, whatever has become of us; milliseconds. */
+  /** The machine restores it by itself after this time, whatever happens to us; milliseconds. */
   readonly lastsMs: number;
   /** The systemd services whose processes it hits. */
   readonly services?: readonly string[] | undefined;
-  /** Makes it. When it fails, `restore` is run. */
+  /** Makes the change. If it fails, `restore` is run. */
   readonly begin: string;
-  /** Restores what was before, and fails when that was not possible. May run at any time after the folder was made, and twice. */
+  /** Restores the original state, and fails if it can't. May run at any time after the folder was created, and twice. */
   readonly restore: string;
   /**
-   * Says from what can be seen on the machine now: `took …`, `idle …` where it is in force and hits nothing, or `not …`. Also runs when the
-   * folder is gone.
+   * Reports what can be seen on the machine now: `took …`, `idle …` if it is active but hits nothing, or `not …`. Also runs when the folder is gone.
    */
   readonly seen: string;
 }
@@ -32,20 +31,20 @@ export interface MachineMark {
   readonly tags: Readonly<Record<string, string>>;
 }
 
-/** For who undoes in time: the machine only acts by itself when nobody did. */
+/** Leaves time for a regular undo: the machine only acts by itself if that didn't happen. */
 const graceSeconds = 2;
 
-/** When a machine restores by itself what is to last so long, counted from when it was changed. */
+/** When a machine restores a change of this duration by itself, counted from when it was made. */
 export function restoresItselfAfterMs(lastsMs: number): number {
   return (Math.ceil(lastsMs / 1_000) + graceSeconds) * 1_000;
 }
 
-/** What a machine says on which nothing is left to restore. */
+/** The output of a machine with nothing left to restore. */
 export const restoredBefore = 'restored by the machine itself';
 
 /**
- * Words for all scripts, of what the shell itself can do: each program that is started takes milliseconds until the fault is in force.
- * Programs for root are not in everybody's PATH. `runs` tells a process by the time of its start from a later one with its number.
+ * Definitions for all scripts, using shell built-ins: every program started delays the fault by milliseconds. Root's programs aren't in every user's
+ * PATH. `runs` uses a process's start time to distinguish it from a later one with the same pid.
  */
 const common = `PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin LC_ALL=C; export PATH LC_ALL
 while read -r field real uid rest; do if [ "$field" = Uid: ]; then break; fi; done < /proc/self/status
@@ -61,8 +60,8 @@ const inFolder = (key: string): string => `${common}\nkey=${quoted(key)}\nd=$hom
 const file = (name: string, text: string): string => `printf '%s\\n' ${quoted(text)} > ${name}`;
 
 /**
- * Restores a change: by the machine's own timer, by us, or by a human. It waits for who still makes it: what takes longer to make than it
- * lasts would stay for ever. Whoever comes second waits for the first, who is the lock's target.
+ * Restores a change: run by the machine's own timer, by us, or by hand. It waits until the change is fully made, or one that takes longer to make
+ * than it lasts would stay forever. A second caller waits for the first, which the lock's link names.
  */
 const restoringFile = ({ key, restore }: MachineChange): string => `${inFolder(key)}
 cd "$d" 2>/dev/null || exit 0
@@ -95,8 +94,8 @@ tell "$key is restored"
 echo "$said"`;
 
 /**
- * Where there is no systemd, a process of its own keeps the time: in a session of its own, it outlives the one that started it. It says its
- * number once it is there, and is waited for until it closes its output.
+ * Without systemd, a separate process acts as the timer: in its own session, it outlives the one that started it. It prints its pid once it is running,
+ * and is waited for until it closes its output.
  */
 const timer = `waits='while [ -e "$0/restore.sh" ]; do sh "$0/restore.sh" timer && break; sleep 5; done'
 if [ -d /run/systemd/system ] && systemd-run --quiet --collect --unit="$key" --on-active="$lasts" --timer-property=AccuracySec=100ms /bin/sh -c "$waits" "$d"; then
@@ -104,14 +103,14 @@ if [ -d /run/systemd/system ] && systemd-run --quiet --collect --unit="$key" --o
 else
   timer=$(setsid /bin/sh -c 'echo $$; exec > /dev/null; sleep "$1"; '"$waits" "$d" "$lasts" < /dev/null 2> /dev/null &)
 fi
-[ -n "$timer" ] || { rm -rf "$d"; echo 'nothing there could restore it in time: install setsid, of the package util-linux'; exit 1; }
+[ -n "$timer" ] || { rm -rf "$d"; echo 'this machine has no timer to restore it with: install setsid, from the util-linux package'; exit 1; }
 echo "$timer" > timer`;
 
 export const beginningScript = (change: MachineChange): string => `${inFolder(change.key)}
 umask 077
 [ -d "$home" ] || mkdir -p "$home"
 [ -O "$home" ] || { echo "$home can't be used"; exit 1; }
-mkdir "$d" 2>/dev/null || { echo "$key is in force here already"; exit 1; }
+mkdir "$d" 2>/dev/null || { echo "$key is already in force here"; exit 1; }
 cd "$d" || exit 1
 lasts=${restoresItselfAfterMs(change.lastsMs) / 1_000}
 ${file('tags', JSON.stringify(change.tags))}
@@ -154,17 +153,17 @@ export const seeingScript = ({ key, seen }: Pick<MachineChange, 'key' | 'seen'>)
 cd "$d" 2>/dev/null
 ${seen}`;
 
-/** For a plan: where changes are kept of a user who can't become root, as the fact `folder`. */
+/** For a plan: where changes are kept for a user who can't become root, as the fact `folder`. */
 export const tellsFolder = `(${common}
 [ "$uid" = 0 ] || echo "fact: folder $home")`;
 
-/** A command that needs root, as a human types it: who logs in as root may have no sudo. */
+/** A command that needs root, to run by hand: a user who logs in as root may have no sudo. */
 export const asRoot = (command: string): string => `$(command -v sudo) ${command}`;
 
 /**
  * What a human runs there.
  *
- * @param folder as {@link tellsFolder} has told
+ * @param folder as {@link tellsFolder} reported it
  */
 export function restoringCommand(key: string, folder?: string): string {
   return folder === undefined ? asRoot(`sh /run/firedrill-faults/${key}/restore.sh now`) : `sh ${quoted(`${folder}/${key}/restore.sh`)} now`;

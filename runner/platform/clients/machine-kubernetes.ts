@@ -17,23 +17,23 @@ interface Links {
 }
 
 const container = 'way';
-/** Of our pods that lead onto nodes. */
+/** The labels of our pods that give access to nodes. */
 export const wayLabels = { 'app.kubernetes.io/name': 'firedrill', 'app.kubernetes.io/component': 'way' };
-/** Who is killed deletes no pods: they end by themselves then, and the next of us deletes them. */
+/** A killed firedrill deletes no pods: they then exit by themselves, and the next run deletes them. */
 const lastsSeconds = 3_600;
 const startsWithinMs = 60_000;
 const lookEveryMs = 100;
 
 /**
- * Reads a script of so many bytes, as not every client can end a container's input, and runs it as a shell of the node. What it starts
- * has to outlive the pod, so it leaves the pod's control groups first.
+ * Reads a script of a given length, since not every client can close a container's input, and runs it in a shell on the node. What it starts must
+ * outlive the pod, so it leaves the pod's control groups first.
  */
 const shell = (bytes: number): string => `groups=/sys/fs/cgroup
 if [ -e $groups/cgroup.controllers ]; then set -- $groups; else set -- $groups/*; fi
 for group; do [ ! -w "$group/cgroup.procs" ] || echo $$ > "$group/cgroup.procs"; done 2>/dev/null
 eval "$(head -c ${bytes})" < /dev/null 2>&1`;
 
-/** By a pod on each node that enters the namespaces of the node's first process: with `kubectl debug node` one would do the same by hand. */
+/** Reaches each node through a pod that enters the namespaces of the node's first process, like `kubectl debug node`. */
 export function reachByKubernetes({ image, namespace }: KubernetesWay, { connect, clock }: Links): MachineWay {
   const pods = new Map<string, Promise<PodRef>>();
   let nodes: Promise<readonly Node[]> | undefined;
@@ -41,7 +41,7 @@ export function reachByKubernetes({ image, namespace }: KubernetesWay, { connect
   const nodeOf = async (machine: MachineRef): Promise<string> => {
     nodes ??= connect().then((client) => client.nodes());
     const node = (await nodes).find(({ name, instanceId, address }) => [name, instanceId].includes(machine.id) || name === machine.name || (address !== undefined && address === machine.address));
-    if (!node) throw new MachineUnreachable(`${machine.name} is not a node of the cluster, and reach.kubernetes leads to nodes only`);
+    if (!node) throw new MachineUnreachable(`${machine.name} is not a node of the cluster, and reach.kubernetes only works for nodes`);
     return node.name;
   };
 
@@ -72,7 +72,7 @@ export function reachByKubernetes({ image, namespace }: KubernetesWay, { connect
         const text = `(\n${script}\n)`;
         const command = ['nsenter', '-t', '1', '-m', '-u', '-i', '-n', '-p', '--', '/bin/sh', '-c', shell(Buffer.byteLength(text))];
         const { exitCode, output } = await (await connect()).exec({ namespace, pod: name, container, command, input: text, isLook: true }, { signal });
-        if (exitCode === undefined) throw new MachineUnreachable(`the image ${image} has no nsenter; give reach.kubernetes.image one that has, such as busybox`);
+        if (exitCode === undefined) throw new MachineUnreachable(`the image ${image} has no nsenter; set reach.kubernetes.image to one that does, such as busybox`);
         return { exitCode, output: output.trimEnd() };
       } catch (error) {
         if (pods.get(node) === started) pods.delete(node);
@@ -87,12 +87,12 @@ export function reachByKubernetes({ image, namespace }: KubernetesWay, { connect
   };
 }
 
-/** A namespace that allows no such pods says all that is wrong with them, and not what to do. */
+/** A namespace that forbids such pods lists everything wrong with them, but not what to do. */
 function obstacle(error: unknown, namespace: string): string {
   const said = messageOf(error);
   const level = /violates PodSecurity "(\w+)/.exec(said)?.[1];
   if (level === undefined) return said;
-  return `namespace ${namespace} has the Pod Security level ${level}, and only a privileged pod gets onto its node; give reach.kubernetes.namespace one of the level privileged, or use a fault that needs no pod, such as container-signal`;
+  return `namespace ${namespace} has the Pod Security level ${level}, but only a privileged pod can access its node; set reach.kubernetes.namespace to one with the level privileged, or use a fault that needs no pod, such as container-signal`;
 }
 
 function podOn(node: string, image: string): object {
@@ -101,7 +101,7 @@ function podOn(node: string, image: string): object {
     kind: 'Pod',
     metadata: { name: `firedrill-way-${randomBytes(4).toString('hex')}`, labels: wayLabels, annotations: { 'firedrill/node': node } },
     spec: {
-      // Not by the scheduler, which leaves out nodes that are cordoned or under pressure.
+      // Bypasses the scheduler, which skips nodes that are cordoned or under pressure.
       nodeName: node,
       tolerations: [{ operator: 'Exists' }],
       hostPID: true,
@@ -122,7 +122,7 @@ async function untilItRuns(client: KubernetesClient, { namespace, name }: PodRef
     const { reason, message } = pod?.status?.containerStatuses?.[0]?.state?.waiting ?? {};
     if (!pod || phase === 'Failed' || phase === 'Succeeded' || clock.now() > deadlineMs) {
       const why = [reason ?? pod?.status?.reason, message ?? pod?.status?.message].filter(Boolean).join(': ');
-      throw new ExpectedError(`the pod of ${image} on ${node} does not run${why && ` (${why})`}`);
+      throw new ExpectedError(`the pod with image ${image} on ${node} is not running${why && ` (${why})`}`);
     }
     await clock.sleep(lookEveryMs, signal);
   }
@@ -136,7 +136,7 @@ async function end(client: KubernetesClient, pod: PodRef): Promise<void> {
   }
 }
 
-/** Those that somebody has left who was killed. */
+/** Removes the pods left by a killed firedrill. */
 async function removeEnded(client: KubernetesClient, namespace: string): Promise<void> {
   const isOurs = ({ metadata }: V1Pod): boolean => matchesPatterns(metadata?.labels ?? {}, wayLabels);
   const ended = await client.all<V1Pod, PodRef>(resources.pods, { namespace }, (pod) =>

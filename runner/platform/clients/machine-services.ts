@@ -1,6 +1,6 @@
 /**
- * A service that crashes a few times in a row is one that systemd gives up on: it stays down long after its cause has gone. So every change
- * on a machine notes which services run, and is only restored once they run again. These scripts run in the change's folder.
+ * systemd gives up on a service that crashes a few times in a row, so it stays down long after the cause is gone. Every change on a machine therefore
+ * notes which services are running, and only counts as restored once they run again. These scripts run in the change's folder.
  */
 
 /** Prints a line for each service and socket: name, state, how often it was restarted, and who would start it again, if anybody. */
@@ -16,24 +16,24 @@ const listsUnits = `units() {
     END { tell() }'
 }`;
 
-/** Before a change is made. `aimedAt` are the services whose processes it hits, as words of a shell. */
+/** Before a change is made. `aimedAt` are the services whose processes it hits, as shell words. */
 export const notesServices = (aimedAt: string): string => `if [ -d /run/systemd/system ]; then
   ${listsUnits}
   units | awk -v aimed=" $(echo ${aimedAt}) " '$2 == "active" { print $1, $3, (index(aimed, " " $1 " ") ? "aimed" : "beside") }' > services
 fi`;
 
-/** How a line begins that tells of a unit that was started again. */
+/** The prefix of a line that reports a restarted unit. */
 export const startedAgain = 'started again:';
 
 /**
- * After a change was restored: starts what has failed meanwhile, once, with the units that went down with it, and fails where any stays down.
- * Ours to start is what the fault was aimed at, and what is set to restart. A unit that somebody has stopped has not failed, and stays so.
- * What was started is written beside the folder, where it outlasts it.
+ * After a change is restored: starts, once, the units that failed in the meantime and those that went down with them, and fails if any stays down. We
+ * only start what the fault was aimed at and what is set to restart. A unit that somebody stopped hasn't failed, and stays stopped. The list of started
+ * units is written next to the folder, so that it outlasts it.
  */
 export const revivesServices = `${listsUnits}
 : > restored
 [ -s services ] || exit 0
-# Under another fault they would fail again: the last one on this machine sees to them.
+# Under another fault they would fail again: the last fault on this machine takes care of them.
 for other in "$home"/*/services; do
   if [ -e "$other" ] && [ ! -e "\${other%/*}/restored" ] && cat services >> "$other" && [ -e "$other" ] && [ ! -e "\${other%/*}/restored" ]; then exit 0; fi
 done
@@ -44,9 +44,9 @@ changed() {
 was_started() { grep -qsxF "${startedAgain} $1" "$d.started"; }
 add() {
   case " $starts " in *" $1 "*) return ;; esac
-  # A socket can't be opened for a service that runs already.
+  # A socket can't be opened for a service that is already running.
   case $1 in *.socket) starts="$1 $starts" ;; *) starts="$starts $1" ;; esac
-  # Asked of each that is down: systemd forgets what stopped units need.
+  # Check each unit that is down: systemd forgets what stopped units need.
   for other in $(units | awk 'NR == FNR { down[$1]; next } $2 != "inactive" { delete down[$1] } END { for (unit in down) print unit }' services -); do
     if systemctl show --property=Requires,BindsTo,PartOf --value -- "$other" | tr ' ' '\\n' | grep -qxF -- "$1"; then add "$other"; fi
   done
@@ -58,7 +58,7 @@ while read -r unit state by; do
   if [ "$by" != systemd ] || was_started "$unit"; then continue; fi
   # This also gives back the starts that the fault has used up: the next one may have been one too many.
   systemctl --no-ask-password reset-failed -- "$unit"
-  # It may have failed since the look, and is merely inactive then.
+  # It may have failed since it was listed, and is merely inactive then.
   if [ "$state" = failed ] || { [ "$state" != inactive ] && [ "$(systemctl is-active -- "$unit")" = inactive ]; }; then
     add "$unit"
     echo "${startedAgain} $unit" >> "$d.started"
@@ -68,7 +68,7 @@ if [ -n "$starts" ]; then
   tell "$key: starting $starts again"
   systemctl --no-ask-password start --no-block -- $starts
 fi
-# What crashes again and again is active for a moment each time: it has to stay the same for a second.
+# A crash-looping unit is briefly active each time, so its state must be stable for a second.
 unsteady=
 if [ -e "$d.started" ]; then
   for round in 1 2 3 4; do

@@ -4,39 +4,39 @@ import { ExpectedError, messageOf } from '../../core/index.ts';
 /** What a script did on a machine. */
 export interface Ran {
   readonly exitCode: number;
-  /** All that it said, on both of its outputs. */
+  /** Its standard output and standard error. */
   readonly output: string;
 }
 
-/** A machine that could not be asked, or went away before it had answered. */
+/** A machine that couldn't be reached, or went away before it answered. */
 export class MachineUnreachable extends ExpectedError {
   override readonly name = 'MachineUnreachable';
 }
 
-/** Whatever a machine says: a script of ours says little. */
+/** A cap on whatever a machine prints: our scripts print little. */
 const longestOutput = 1024 * 1024;
 
 /**
- * Starts a shell that reads a script from its input: as root where that takes no password, else as whoever we are. In single quotes it
- * means the same to every login shell.
+ * Starts a shell that reads a script from its input: as root if that needs no password, otherwise as the current user. In single quotes it means the
+ * same to every login shell.
  */
 export const readsScript = 'if [ "$(id -u)" != 0 ] && sudo -n /bin/sh -c : 2>/dev/null; then exec sudo -n /bin/sh -s; fi; exec /bin/sh -s';
 
 const ending = 'firedrill: ended with';
 
-/** A script as a shell reads it, which tells its end by a line: a connection that breaks off can't be mistaken for one. */
+/** Wraps a script so that it prints a final line: a broken connection can't be mistaken for its end. */
 const told = (script: string): string => `(\n${script}\n) < /dev/null 2>&1\ncode=$?\necho\necho "${ending} $code"\n`;
 
-/** What a script has said, once it has ended. */
+/** A script's result, once it has ended. */
 function endOf(output: string): Ran | undefined {
   const [, said = '', code] = new RegExp(`^([^]*?)\\n?${ending} (\\d+)\\n`).exec(output) ?? [];
   return code === undefined ? undefined : { exitCode: Number(code), output: said.trimEnd() };
 }
 
 /**
- * Runs a script by a program that gives its input to {@link readsScript}.
+ * Runs a script through a program that passes its input to {@link readsScript}.
  *
- * @throws MachineUnreachable with what the program said, when the script didn't end; the signal's reason
+ * @throws MachineUnreachable with the program's output, if the script didn't finish; the signal's reason
  */
 export async function runThrough(command: string, args: readonly string[], script: string, { signal, variables }: { readonly signal?: AbortSignal | undefined; readonly variables: NodeJS.ProcessEnv }): Promise<Ran> {
   signal?.throwIfAborted();
@@ -56,9 +56,9 @@ export async function runThrough(command: string, args: readonly string[], scrip
 }
 
 /**
- * Runs a script by a shell that reads its input, and may be given others after it.
+ * Runs a script in a shell that reads its input, and that can be given more scripts afterwards.
  *
- * @throws MachineUnreachable with what was said, when the shell has ended before the script
+ * @throws MachineUnreachable with the output, if the shell exits before the script ends
  */
 export async function runIn(shell: ChildProcessWithoutNullStreams, script: string): Promise<Ran> {
   const { promise, resolve, reject } = Promise.withResolvers<Ran>();
@@ -67,14 +67,14 @@ export async function runIn(shell: ChildProcessWithoutNullStreams, script: strin
   const hear = (text: string): void => {
     output += text;
     if (output.length > longestOutput) shell.kill('SIGKILL');
-    // The end is looked for where it can be: the whole may be long, and comes in many pieces.
+    // Only search the new part for the end marker: the output may be long, and arrives in many pieces.
     const ran = output.includes(ending, output.length - text.length - ending.length - 8) ? endOf(output) : undefined;
     if (ran) resolve(ran);
   };
-  const onClose = (): void => reject(new MachineUnreachable(lastLines(output) || 'it ended without a word'));
+  const onClose = (): void => reject(new MachineUnreachable(lastLines(output) || 'it exited without any output'));
   for (const stream of streams) stream.setEncoding('utf8').on('data', hear);
   shell.once('error', reject).once('close', onClose);
-  // Whoever ends early has said why.
+  // If it exits early, its output says why.
   if (shell.stdin.listenerCount('error') === 0) shell.stdin.on('error', () => {});
   shell.stdin.write(told(script));
   try {
@@ -85,7 +85,7 @@ export async function runIn(shell: ChildProcessWithoutNullStreams, script: strin
   }
 }
 
-/** The end of what was said, in one line. */
+/** The end of the output, as one line. */
 export function lastLines(text: string): string {
   return text.trim().split(/\s*\n\s*/).slice(-3).join('; ').slice(-400);
 }

@@ -16,10 +16,10 @@ interface SshLinks {
   readonly patienceMs?: number;
 }
 
-/** The last connection to a machine. */
+/** The latest connection to a machine. */
 interface Line {
   readonly process: ChildProcessWithoutNullStreams;
-  /** Its socket, by which others use it. */
+  /** Its control socket, through which other sessions use it. */
   readonly socket: string;
   /** A script is running in its own shell. */
   isBusy: boolean;
@@ -31,15 +31,15 @@ const opened = 'firedrill: connected';
 const longestLoginMs = 20_000;
 
 /**
- * By the system's OpenSSH client: the user's configuration, agent, jump hosts and known hosts mean what they mean to `ssh`. One connection
- * a machine carries all commands: by a shell that stays, and where that is busy by sessions of their own. It ends with this process,
- * however that ends: the shell reads from us.
+ * Uses the system's OpenSSH client, so the user's configuration, agent, jump hosts and known hosts work as they do for `ssh`. One connection per
+ * machine carries all commands: through a persistent shell, or in separate sessions while that is busy. It ends with this process, however that ends,
+ * because the shell reads from us.
  */
 export function reachBySsh(settings: SshSettings, { variables, clock, patienceMs = longestLoginMs }: SshLinks): MachineWay {
   const lines = new Map<string, Promise<Line>>();
   let folder: Promise<string> | undefined;
   let opening = 0;
-  // Nobody is there to answer a question.
+  // Nobody is there to answer a prompt.
   const options = [...ownOptions(settings), '-T', '-o', 'BatchMode=yes', '-o', 'ConnectTimeout=10', '-o', 'ServerAliveInterval=5', '-o', 'ServerAliveCountMax=2', '-o', 'ControlPersist=no'];
   const shell = `/bin/sh -c ${quoted(readsScript)}`;
 
@@ -50,9 +50,9 @@ export function reachBySsh(settings: SshSettings, { variables, clock, patienceMs
     const process = spawn('ssh', [...options, '-M', '-S', socket, '--', hostOf(settings, machine), shell], { env: variables, stdio: ['pipe', 'pipe', 'pipe'] });
     const { promise, resolve, reject } = Promise.withResolvers<Line>();
     let said = '';
-    // What a login shell starts may wait for ever.
+    // Something that the login shell starts may hang forever.
     const takeBack = clock.schedule(clock.now() + patienceMs, () => {
-      reject(new MachineUnreachable(`${hostOf(settings, machine)} started no command by ssh within ${time(patienceMs)}${said && `, and said: ${lastLines(said)}`}; this has to end by itself: ${sshByHand(settings, machine, 'true')}`));
+      reject(new MachineUnreachable(`${hostOf(settings, machine)} did not start a command over ssh within ${time(patienceMs)}${said && `, and said: ${lastLines(said)}`}; this command must finish by itself: ${sshByHand(settings, machine, 'true')}`));
       process.kill();
     });
     const hear = (text: string): void => {
@@ -71,7 +71,7 @@ export function reachBySsh(settings: SshSettings, { variables, clock, patienceMs
     });
     process.once('close', () => {
       takeBack();
-      reject(new MachineUnreachable(`${hostOf(settings, machine)} can't be reached by ssh: ${lastLines(said).replace(/\.$/, '') || 'it ended without a word'}${remedyFor(said, sshByHand(settings, machine))}`));
+      reject(new MachineUnreachable(`${hostOf(settings, machine)} can't be reached by ssh: ${lastLines(said).replace(/\.$/, '') || 'it exited without any output'}${remedyFor(said, sshByHand(settings, machine))}`));
     });
     return promise;
   };
@@ -104,7 +104,7 @@ export function reachBySsh(settings: SshSettings, { variables, clock, patienceMs
         open.isBusy = false;
         return ran;
       } catch (error) {
-        // What didn't answer in time may never: the next command gets a connection of its own.
+        // A connection that timed out may never answer, so the next command gets a new one.
         forget(machine, line);
         line.then(({ process }) => process.kill(), () => {});
         throw error;
@@ -137,6 +137,6 @@ export function sshByHand(settings: SshSettings, machine: MachineRef, command?: 
 
 function remedyFor(said: string, command: string): string {
   if (/Host key verification failed/i.test(said)) return `; connect once by hand, and compare the host key: ${command}`;
-  if (/Permission denied/i.test(said)) return `; this has to work without a question: ${command}`;
+  if (/Permission denied/i.test(said)) return `; this must work without a prompt: ${command}`;
   return '';
 }

@@ -1,6 +1,6 @@
 import type { Ran } from './machine-shell.ts';
 
-/** A machine as it is reached. */
+/** What is needed to reach a machine. */
 export interface MachineRef {
   /** As in the inventory. */
   readonly id: string;
@@ -8,12 +8,12 @@ export interface MachineRef {
   readonly address?: string | undefined;
 }
 
-/** A way onto machines: a file beside this one, and its lines in `machines.ts`. */
+/** A way to reach machines: a file next to this one, plus its lines in `machines.ts`. */
 export interface MachineWay {
   /**
-   * Runs a script by the machine's `/bin/sh`: as root where we may become that.
+   * Runs a script with the machine's `/bin/sh`, as root if possible.
    *
-   * @throws MachineUnreachable when the machine didn't answer to the end; the signal's reason
+   * @throws MachineUnreachable when the machine stopped answering before the end; the signal's reason
    */
   run(machine: MachineRef, script: string, signal?: AbortSignal): Promise<Ran>;
   /** All machines are one computer, whatever they are called. */

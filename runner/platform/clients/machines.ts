@@ -16,10 +16,10 @@ interface Options {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Whether a change is in force on a machine, and shows. */
+/** Whether a change is active on a machine, and has a visible effect. */
 export interface MachineSighting {
   readonly took: boolean;
-  /** It is in force, whether it shows just now or not. */
+  /** It is active, whether or not its effect is visible right now. */
   readonly inForce: boolean;
   /** `etcd is stopped` */
   readonly says: string;
@@ -37,7 +37,7 @@ export interface Links {
   readonly connectKubernetes: () => Promise<KubernetesClient>;
 }
 
-/** Machines, as the environment file says that they are reached. */
+/** Reaches machines the way the environment file says. */
 export function connectMachines(reach: Reach, links: Links): MachinesClient {
   return clientOf(wayOf(reach, links));
 }
@@ -56,17 +56,17 @@ export function onMachineByHand({ reach }: Pick<Environment, 'reach'>, machine: 
   return reach?.ssm ? `aws ssm send-command --document-name AWS-RunShellScript --instance-ids ${machine.id} --parameters commands=${quoted(JSON.stringify([command]))}` : command;
 }
 
-/** All that is done on machines, whatever the way onto them. */
+/** Everything that is done on machines, however they are reached. */
 export function clientOf(way: MachineWay) {
   const succeed = async (machine: MachineRef, script: string, { signal }: Options): Promise<string> => {
     const { exitCode, output } = await way.run(machine, script, signal);
-    if (exitCode !== 0) throw new Error(`${machine.name}: ${output || `it ended with ${exitCode}`}`);
+    if (exitCode !== 0) throw new Error(`${machine.name}: ${output || `it exited with ${exitCode}`}`);
     return output;
   };
   const see = async (machine: MachineRef, change: Pick<MachineChange, 'key' | 'seen'>, options: Options = {}): Promise<MachineSighting> => {
     const said = await succeed(machine, seeingScript(change), options);
     const [, how, says] = /^(took|idle|not) (.*)$/m.exec(said) ?? [];
-    if (how === undefined || says === undefined) throw new Error(`whether it took effect on ${machine.name} can't be told: the script that looks said ${said === '' ? 'nothing; look whether what a command prints there comes back' : `“${said}”`}`);
+    if (how === undefined || says === undefined) throw new Error(`cannot tell whether it took effect on ${machine.name}: the check printed ${said === '' ? 'nothing; make sure that the output of commands there gets back to firedrill' : `“${said}”`}`);
     return { took: how === 'took', inForce: how !== 'not', says };
   };
   return {
@@ -74,13 +74,13 @@ export function clientOf(way: MachineWay) {
     /** Runs a script that changes nothing. */
     run: (machine: MachineRef, script: string, { signal }: Options = {}): Promise<Ran> => way.run(machine, script, signal),
     /**
-     * Runs a script that changes something for which there is no way back.
+     * Runs a script that makes an irreversible change.
      *
-     * @returns what it said
-     * @throws when it did not end with 0
+     * @returns its output
+     * @throws if it didn't exit with 0
      */
     act: (machine: MachineRef, script: string, options: Options = {}): Promise<string> => succeed(machine, script, options),
-    /** Writes a file there, for its owner alone. */
+    /** Writes a file there, readable only by its owner. */
     async copy(machine: MachineRef, { path, content }: { readonly path: string; readonly content: string | Uint8Array }, options: Options = {}): Promise<void> {
       const text = Buffer.from(content).toString('base64').replaceAll(/.{76}/g, '$&\n');
       await succeed(machine, `umask 077\nbase64 -d > ${JSON.stringify(path)} <<'firedrill-end'\n${text}\nfiredrill-end`, options);
@@ -95,14 +95,14 @@ export function clientOf(way: MachineWay) {
       }
     },
     /**
-     * Changes something that the machine itself restores when its time is over: that is arranged before the change is made.
+     * Makes a change that the machine restores by itself when its time is up; the timer is set before the change is made.
      *
-     * @throws when it could not be made, or is there already: nothing is left of it then
+     * @throws if it couldn't be made, or already exists; nothing of it is left behind then
      */
     begin: async (machine: MachineRef, change: MachineChange, options: Options = {}): Promise<void> => void (await succeed(machine, beginningScript(change), options)),
     see,
     /**
-     * Restores a change now, where the machine hasn't yet, and looks whether it is gone.
+     * Restores a change now, unless the machine already has, and checks that it is gone.
      *
      * @throws when it is still in force, or a service that failed meanwhile stays down
      */

@@ -2,12 +2,11 @@ import { Sha256Node } from '@smithy/core/checksum';
 import { SignatureV4 } from '@smithy/signature-v4';
 import type { AwsLink } from './aws-link.ts';
 
-/** MSK takes no token that is older. */
+/** MSK accepts no older token. */
 const lifeSeconds = 900;
 
 /**
- * The token by which MSK knows an IAM identity, for SASL's OAUTHBEARER: the address of a signed request for the right
- * `kafka-cluster:Connect`, which is never sent.
+ * The token that proves an IAM identity to MSK, for SASL OAUTHBEARER: the URL of a signed request for `kafka-cluster:Connect`, which is never sent.
  */
 export async function mskToken({ region, credentials, userAgent }: { readonly region: string; readonly credentials: AwsLink['credentials']; readonly userAgent: string }): Promise<string> {
   const signer = new SignatureV4({ service: 'kafka-cluster', region, credentials, sha256: Sha256Node });

@@ -3,14 +3,14 @@ import { DeliverPolicy, JetStreamApiError, type ConsumerMessages, type JetStream
 import { PermissionViolationError } from '@nats-io/transport-node';
 import type { Clock } from '../../core/index.ts';
 
-/** The shortest that JetStream takes. */
+/** The shortest that JetStream accepts. */
 const heartbeatMs = 500;
-/** A server that keeps our place says something this often, with or without events. */
+/** The server that holds our consumer sends something this often, with or without events. */
 const signEveryMs = 2 * heartbeatMs;
 const silentMs = 3 * signEveryMs;
 const lookEveryMs = 250;
 const mostUnread = 4_000;
-/** What can't be deleted, the servers forget after this long. */
+/** The servers drop a consumer that we couldn't delete after this long. */
 const forgottenMs = 60_000;
 const deletionsTried = 8;
 const notFound = 404;
@@ -24,17 +24,17 @@ export interface ReadInput {
 }
 
 /**
- * Reads a stream from its end on, each event once. One server keeps our place in it. While that one is gone, the library waits for it,
- * for as long as that takes: here another server gets the place, behind the last event that came.
+ * Reads a stream from its current end, each event once. One server holds our consumer. If that server goes away, the library would wait for it
+ * indefinitely, so we create a new consumer on another server, after the last event received.
  *
- * @returns ends it
+ * @returns a function that stops reading
  */
 export async function readStream({ manager, topic, stream, clock, arrived }: ReadInput): Promise<() => Promise<void>> {
   const { state } = await manager.streams.info(stream);
   let next = state.last_seq + 1;
   let signMs = clock.now();
   let place = 0;
-  /** Each from before it is asked for: its server may make it and be killed before it answers. */
+  /** Each name is recorded before the request: a server may create the consumer and be killed before it answers. */
   const names: string[] = [];
   let messages: ConsumerMessages | undefined;
   const over = new AbortController();
@@ -56,7 +56,7 @@ export async function readStream({ manager, topic, stream, clock, arrived }: Rea
       expires: signEveryMs,
       idle_heartbeat: heartbeatMs,
       callback: ({ seq, data }) => {
-        // A place that was given up may still send what the next one sends as well.
+        // An abandoned consumer may still send events that the next one sends too.
         if (own !== place || seq < next) return;
         next = seq + 1;
         signMs = clock.now();
@@ -69,7 +69,7 @@ export async function readStream({ manager, topic, stream, clock, arrived }: Rea
     let nth = 1;
     for await (const { type } of to.status()) {
       if (type === 'next' && own === place) signMs = clock.now();
-      // The library asks for a new place, under the next name.
+      // The library creates a new consumer, under the next name.
       if (type === 'reset') names.push(`${prefix}_${(nth += 1)}`);
     }
   };
@@ -113,5 +113,5 @@ export async function readStream({ manager, topic, stream, clock, arrived }: Rea
   };
 }
 
-/** It is tried again, or has ended. */
+/** For failures that are retried, or that come after the end. */
 function ignore(): void {}

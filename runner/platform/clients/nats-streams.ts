@@ -10,14 +10,14 @@ interface StreamsInput {
   readonly addresses: readonly string[];
   /** The server that we are connected to. */
   readonly connectedTo: string;
-  /** Of subjects; all when left out. */
+  /** Subject patterns; all if omitted. */
   readonly patterns: readonly string[] | undefined;
 }
 
 /**
- * The streams that keep such subjects. Each is asked by itself: a list leaves those out that have lost their majority.
+ * The streams that hold matching subjects. Each is queried separately, since a list omits those that have lost their majority.
  *
- * @throws ExpectedError when JetStream doesn't tell which there are
+ * @throws ExpectedError when JetStream doesn't list them
  */
 export async function keptStreams({ manager, addresses, connectedTo, patterns }: StreamsInput): Promise<KeptTopics> {
   const topics: KeptTopic[] = [];
@@ -66,7 +66,7 @@ async function streamNamed(name: string, manager: JetStreamManager, connectedTo:
   return { kind: 'stream', name, copies, needs: Math.floor(copies / 2) + 1, inSync: [inSync], ...(exact === undefined ? {} : { subject: exact }) };
 }
 
-/** Whether a stream's subject, such as `orders.>`, can have something in common with a pattern such as `orders.placed`, or the other way round. */
+/** Whether a stream's subject, such as `orders.>`, can overlap with a pattern such as `orders.placed`, or the other way round. */
 function overlap(subject: string, pattern: string): boolean {
   return matchesPattern(subject, pattern) || matchesPattern(pattern, subject.replace(/>$/, '*'));
 }

@@ -15,7 +15,7 @@ type NatsSettings = NonNullable<EventSettings['nats']>;
 
 const dialTimeoutMs = 3_000;
 const askTimeoutMs = 2_000;
-/** A server that gives no answer is left for another one after two of these. */
+/** After two unanswered pings, the client switches to another server. */
 const pingEveryMs = 1_000;
 const dialAgainMs = 100;
 
@@ -30,7 +30,7 @@ export async function connectNats(settings: NatsSettings, { name, mask, clock }:
   const manager = await jetstreamManager(connection, { checkAPI: false, timeout: askTimeoutMs });
   const streams = new Map<string, string>();
   const streamOf = async (topic: string): Promise<string> => {
-    const stream = streams.get(topic) ?? (await found(manager.streams.find(topic), `no stream of NATS keeps the subject ${topic}`));
+    const stream = streams.get(topic) ?? (await found(manager.streams.find(topic), `no NATS stream holds the subject ${topic}`));
     streams.set(topic, stream);
     return stream;
   };
@@ -39,7 +39,7 @@ export async function connectNats(settings: NatsSettings, { name, mask, clock }:
     read: async (topic, arrived) => readStream({ manager, topic, stream: await streamOf(topic), clock, arrived }),
     async backlog(topic, group) {
       const stream = await streamOf(topic);
-      const { num_pending: notSent, num_ack_pending: inHand } = await found(manager.consumers.info(stream, group), `stream ${stream} of NATS has no consumer ${group}`);
+      const { num_pending: notSent, num_ack_pending: inHand } = await found(manager.consumers.info(stream, group), `NATS stream ${stream} has no consumer ${group}`);
       return notSent + inHand;
     },
     async inHand() {
@@ -78,8 +78,8 @@ async function dial(settings: NatsSettings, name: string, mask: Mask): Promise<N
 }
 
 /**
- * How a server's certificate is checked. The library knows a server by its name, and takes one that is given by its address for
- * "localhost": its certificate has to be good for one of the addresses in the environment file.
+ * How a server's certificate is checked. The library checks the server's name, and uses "localhost" for a server given by IP address; its certificate
+ * must then be valid for one of the addresses in the environment file.
  */
 function knownBy(servers: readonly string[]): Pick<TlsConnectionOptions, 'checkServerIdentity'> {
   const addresses = servers.map((server) => hostOf(new URL(`nats://${server}`))).filter((host) => isIP(host) !== 0);
@@ -95,8 +95,8 @@ function knownBy(servers: readonly string[]): Pick<TlsConnectionOptions, 'checkS
 }
 
 /**
- * Sends events over one connection, and hears of each from JetStream. The library's own `publish` sends again what found no
- * stream, and keeps what can't be sent until it can: both would hide an outage.
+ * Sends events over one connection, and gets JetStream's acknowledgement for each. The library's own `publish` retries events that found no stream,
+ * and buffers those that can't be sent: both would hide an outage.
  */
 class Publisher {
   readonly #connection: NatsConnection;

@@ -2,35 +2,35 @@ import { Worker } from 'node:worker_threads';
 import type { Clock } from '../../core/index.ts';
 
 /**
- * Uses the regular expressions of a drill in a thread of its own: a few characters of one can take years, and meanwhile the
- * harness has to go on stopping and undoing.
+ * Evaluates a drill's regular expressions in a separate thread: a short one can take years, and meanwhile the harness must still be able to stop and
+ * undo.
  */
 export interface Patterns {
-  /** Whether it matches; undefined where that takes too long to tell. */
+  /** Whether it matches; undefined if that takes too long. */
   matches(pattern: string, text: string): Promise<boolean | undefined>;
-  /** The text without all that they match; undefined where that takes too long to tell. */
+  /** The text with all matches removed; undefined if that takes too long. */
   without(patterns: readonly string[], text: string): Promise<string | undefined>;
   close(): Promise<void>;
 }
 
 export interface PatternsOptions {
   readonly clock: Clock;
-  /** Is told once of each expression that is given up. */
+  /** Called once for each expression that is abandoned. */
   readonly note: (text: string) => void;
-  /** Who asks gets an answer within this time, however many wait; 10 s when left out. */
+  /** Every caller gets an answer within this time, however many are waiting; 10 s by default. */
   readonly answeredWithinMs?: number;
 }
 
 const lookEveryMs = 1_000;
-/** One text may take so much of the processor; most take microseconds. A thread that the machine keeps waiting has done nothing wrong. */
+/** The CPU time allowed for one text; most take microseconds. Time that the thread spends waiting for a CPU doesn't count. */
 const mostCpuMs = 1_000;
-/** Characters that may wait: beyond that the thread can't keep up. */
+/** How many characters may be queued; beyond that the thread can't keep up. */
 const mostWaiting = 64 * 1_048_576;
 
 interface Work {
   readonly patterns: readonly string[];
   readonly text: string;
-  /** Whether it is only asked if they match. */
+  /** Whether to test for a match, instead of removing matches. */
   readonly asks: boolean;
 }
 
@@ -39,7 +39,7 @@ interface Task extends Work {
   tell: ((result: boolean | string | undefined) => void) | undefined;
 }
 
-/** As text, and no file: it is the same wherever the package puts its files. The first number shared says which task is being worked on. */
+/** Inline source instead of a file, so that it works wherever the package puts its files. The first shared number is the index of the current task. */
 const program = `
 const { parentPort, workerData } = require('node:worker_threads');
 const at = new Int32Array(workerData);
@@ -66,7 +66,7 @@ parentPort.on('message', (tasks) => {
 });
 `;
 
-/** Of all threads of this process, so far. */
+/** The CPU time of all threads of this process so far. */
 function cpuMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1_000;
@@ -79,7 +79,7 @@ export function openPatterns({ clock, note, answeredWithinMs = 10_000 }: Pattern
   let waiting: Task[] = [];
   let waitingSize = 0;
   let underWay: Task[] = [];
-  /** Counts what was handed over, so that a look can tell whether anything has moved since the last. */
+  /** Counts batches, so that a check can tell whether there was progress since the last one. */
   let batch = 0;
   let seen = { what: '', cpuMs: 0 };
   let takeBack: (() => void) | undefined;
@@ -101,7 +101,7 @@ export function openPatterns({ clock, note, answeredWithinMs = 10_000 }: Pattern
     task.tell = undefined;
   }
 
-  /** All that waits goes at once, when the thread is free: with thousands of answers a second there is one message for many. */
+  /** The whole queue is sent at once when the thread is free: at thousands of answers a second, one message carries many. */
   function handOver(): void {
     if (underWay.length > 0 || waiting.length === 0) return;
     [underWay, waiting] = [waiting, []];
@@ -120,12 +120,12 @@ export function openPatterns({ clock, note, answeredWithinMs = 10_000 }: Pattern
       for (const [index, task] of underWay.splice(0).entries()) settle(task, results[index]);
       handOver();
     });
-    // Such as for want of memory.
+    // Out of memory, for example.
     started.on('error', () => started === worker && giveUp());
     return started;
   }
 
-  /** Looks now and then whether the thread has got on. */
+  /** Periodically checks that the thread is making progress. */
   function look(): void {
     takeBack = undefined;
     const nowMs = clock.now();
@@ -139,7 +139,7 @@ export function openPatterns({ clock, note, answeredWithinMs = 10_000 }: Pattern
     takeBack ??= clock.schedule(nowMs + lookEveryMs, look);
   }
 
-  /** Ends the thread in the midst of what it does; the rest goes to a new one. */
+  /** Terminates the thread mid-task; the remaining tasks go to a new one. */
   function giveUp(): void {
     const ended = worker;
     worker = undefined;
@@ -147,7 +147,7 @@ export function openPatterns({ clock, note, answeredWithinMs = 10_000 }: Pattern
     const guilty = left[Math.max(0, Atomics.load(at, 0))];
     for (const pattern of guilty?.patterns ?? []) {
       givenUp.add(pattern);
-      note(`the regular expression ${pattern} takes too long and is not used any more: answers that it would judge count as unknown; write it without repetitions within repetitions`);
+      note(`the regular expression ${pattern} takes too long and is not used any more: answers that it would judge count as unknown; rewrite it without nested repetitions`);
     }
     for (const task of left) if (task.patterns.some((pattern) => givenUp.has(pattern))) settle(task, undefined);
     waiting = [...left, ...waiting].filter((task) => task.tell);

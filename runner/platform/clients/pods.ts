@@ -13,13 +13,13 @@ export interface AskablePod {
   readonly question: PodQuestion;
 }
 
-/** `unsure`: whoever was to pass the question on has failed. */
+/** `unsure`: the proxy that should have forwarded the request failed. */
 export type PodSays = 'answers' | 'silent' | 'unsure';
 
-/** Asks pods whether they answer, as their kubelets do: over a new connection each time, which follows nothing and verifies no certificate. */
+/** Checks whether pods answer, as their kubelets do: with a new connection each time, following no redirects and verifying no certificate. */
 export interface PodsClient {
   ask(pod: AskablePod, way: WayToPods): Promise<PodSays>;
-  /** Whether the API server passes questions on for these credentials. */
+  /** Whether the API server proxies to pods for these credentials. */
   hasProxy(namespace: string): Promise<boolean>;
 }
 
@@ -38,7 +38,7 @@ export function connectPods({ clock, userAgent, kubernetes }: PodsOptions): Pods
         return 'answers';
       });
     } catch {
-      // Refused, cut off or given up: it is all the same to whoever waits for its answer.
+      // Refused, reset or timed out: it makes no difference to a client.
       return 'silent';
     }
   };
@@ -64,11 +64,11 @@ export function connectPods({ clock, userAgent, kubernetes }: PodsOptions): Pods
   };
 }
 
-/** What the API server says of a pod that it could not ask, or that gave another answer than 2xx. */
+/** Interprets the API server's error for a pod that it couldn't reach, or that didn't answer with 2xx. */
 function proxySays({ status, reason, message, cause }: KubernetesFailure, isHttp: boolean): PodSays {
   if (status === 0) return cause instanceof DeadlineExceeded ? 'silent' : 'unsure';
   if (/error trying to reach service/.test(message)) return !isHttp && /malformed|EOF|reset/.test(message) ? 'answers' : 'silent';
-  // It is the API server's own, which has a word for each.
+  // The error is the API server's own: those always have a reason.
   if (reason !== '') return reason === 'NotFound' ? 'silent' : 'unsure';
   return isHttp && status >= 400 ? 'silent' : 'answers';
 }

@@ -11,7 +11,7 @@ export interface PrometheusClient {
    * Asks for the value of a PromQL expression at this moment (`/api/v1/query`).
    *
    * @returns the samples of a vector, or the one of a scalar
-   * @throws QueryRefused when the expression is wrong or gives no vector, or when we may not ask; otherwise when Prometheus can't be asked
+   * @throws QueryRefused when the expression is wrong or gives no vector, or if we aren't authorized; another error if Prometheus can't be reached
    */
   query(promql: string, signal: AbortSignal): Promise<readonly Sample[]>;
   close(): void;
@@ -34,7 +34,7 @@ const answerSchema = z.discriminatedUnion('status', [
 
 /**
  * @param url the address of Prometheus, without `/api/v1`
- * @param token what it wants to see of whoever asks; none when left out
+ * @param token the bearer token, if it requires one
  */
 export function connectPrometheus({ url: base, token }: NonNullable<Environment['prometheus']>, { lookup, userAgent }: { readonly lookup: LookupFunction; readonly userAgent: string }): PrometheusClient {
   const headers = { 'user-agent': userAgent, ...(token === undefined ? {} : { authorization: `Bearer ${token}` }) };
@@ -46,7 +46,7 @@ export function connectPrometheus({ url: base, token }: NonNullable<Environment[
       const url = new URL(`${base.replace(/\/$/, '')}/api/v1/query`);
       url.searchParams.set('query', promql);
       const { status, text } = await getText(url, { agent, signal, headers });
-      if (unauthorized.has(status)) throw new QueryRefused(`Prometheus answers ${status} to us; ${token === undefined ? 'give prometheus.token' : 'check prometheus.token'} in the environment file`);
+      if (unauthorized.has(status)) throw new QueryRefused(`Prometheus answers ${status}; ${token === undefined ? 'give prometheus.token' : 'check prometheus.token'} in the environment file`);
       return samplesOf(parse(text), promql);
     },
     close: () => agent.destroy(),
@@ -57,7 +57,7 @@ function parse(text: string): z.output<typeof answerSchema> {
   try {
     return answerSchema.parse(JSON.parse(text));
   } catch (error) {
-    throw new Error('its answer is not one that Prometheus gives', { cause: error });
+    throw new Error('the response is not from Prometheus', { cause: error });
   }
 }
 

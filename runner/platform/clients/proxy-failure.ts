@@ -1,7 +1,7 @@
-/** The proxy itself was not reached, or lets nobody through. */
+/** The proxy itself is unreachable, or refuses the connection. */
 export class ProxyFailure extends Error {
   override readonly name = 'ProxyFailure';
-  /** Node's, where there is one: what may be transient is tried again by it. */
+  /** Node's error code, if any: it decides whether the failure is retried. */
   readonly code: string | undefined;
   constructor(message: string, code: string | undefined, options: ErrorOptions) {
     super(message, options);

@@ -8,7 +8,7 @@ export type Variables = Readonly<Record<string, string | undefined>>;
 /**
  * The proxy for requests over https, by the standard variables.
  *
- * @throws ExpectedError when it is none that can be used; its text may hold a password, and is not shown
+ * @throws ExpectedError if it isn't usable; its value may contain a password, so it isn't shown
  */
 export function httpsProxy(variables: Variables): URL | undefined {
   const name = ['https_proxy', 'HTTPS_PROXY'].find((one) => variables[one]);
@@ -16,17 +16,17 @@ export function httpsProxy(variables: Variables): URL | undefined {
   const text = variables[name]!;
   const url = URL.parse(/^\w+:\/\//.test(text) ? text : `http://${text}`);
   if (url && /^https?:$/.test(url.protocol) && url.hostname !== '') return url;
-  throw new ExpectedError(`the variable ${name} names no proxy that can be used; give one of HTTP, such as http://proxy.example.com:3128`);
+  throw new ExpectedError(`the variable ${name} is not a usable proxy; give an HTTP proxy, such as http://proxy.example.com:3128`);
 }
 
-/** Whether NO_PROXY leaves this host out: by its name, its domain, or `*`, each perhaps with a port. */
+/** Whether NO_PROXY excludes this host: by name, domain or `*`, each optionally with a port. */
 export function goesDirectly(host: string, port: number | string, variables: Variables): boolean {
   const entries = (variables['no_proxy'] || variables['NO_PROXY'] || '').split(',').map((entry) => entry.trim().toLowerCase().replace(/^\*?\./, ''));
   const name = host.toLowerCase();
   return entries.some((entry) => entry === '*' || (entry !== '' && [name, `${name}:${port}`].some((one) => one === entry || one.endsWith(`.${entry}`))));
 }
 
-/** An agent whose connections go through the proxy, but to those that NO_PROXY names. */
+/** An agent whose connections go through the proxy, except to hosts in NO_PROXY. */
 export function agentBehind(proxy: URL, variables: Variables, options: AgentOptions): Agent {
   const agent = new HttpsProxyAgent({ ...options, proxy });
   const tunnel = agent.createConnection.bind(agent);

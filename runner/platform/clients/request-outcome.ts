@@ -1,46 +1,46 @@
-/** How a request may fail. An answer whose status is not the expected one is told by both, such as `404, expected 2xx`. */
+/** How a request may fail. An unexpected status is given together with the expected one, such as `404, expected 2xx`. */
 export type FailureKind = 'refused' | 'reset' | 'timeout' | 'unreachable' | 'dns' | 'tls' | '5xx' | 'wrong answer' | `${number}, expected ${string}`;
 
 /** How many requests failed, by kind. */
 export type FailureCounts = Readonly<Record<string, number>>;
 
 /**
- * What became of one request. `unknown`: the harness itself could not send it, or could not have heard its answer; nobody
- * can say what the service would have done.
+ * The outcome of one request. `unknown`: the harness itself couldn't send it, or couldn't have received its response, so there is no telling what the
+ * service would have done.
  */
 export type Outcome = 'ok' | FailureKind | 'unknown';
 
-/** An answer as it was heard, whether or not it is as expected. */
+/** A response as received, whether or not it was the expected one. */
 export interface HeardAnswer {
   readonly status: number;
   /** At most its first {@link mostHeard} characters. */
   readonly body: string;
 }
 
-/** Answers wait for each other, and there may be many. */
+/** Responses are held until their counterparts arrive, and there may be many. */
 export const mostHeard = 65_536;
 
 /** Sends requests that are all alike. */
 export interface Sender {
   /**
-   * Sends one. Keeps no deadline and tries nothing twice.
+   * Sends one, with no deadline and no retry.
    *
-   * @param done called at most once, with what became of it, and with its answer where the sender is one that hears; not any
-   *   more once it was cancelled. Where that takes thought, it is called when the answer is there, and told later what it was
-   * @returns cancels it: its connection is closed
+   * @param done called at most once, and never after a cancellation, with the outcome, and with the response if the sender reports those. If the
+   * outcome takes time to work out, it is called when the response arrives, with a promise
+   * @returns a function that cancels it and closes its connection
    */
   send(done: (outcome: Outcome | Promise<Outcome>, answer?: HeardAnswer) => void): () => void;
   /** Closes all connections. */
   close(): void;
 }
 
-/** How many answers were compared with those to the copies of their requests, and what came of it. */
+/** How many responses were compared with those to the shadow requests, and the results. */
 export interface Compared {
   readonly same: number;
   readonly different: number;
-  /** One of the two, or both, gave no answer in time; or it took too long to leave out what the drill says. */
+  /** One or both didn't answer in time, or normalizing the bodies took too long. */
   readonly unanswered: number;
-  /** What differed, of the first few of the run. */
+  /** The first few differences of the run. */
   readonly told: readonly Difference[];
 }
 
@@ -63,13 +63,13 @@ export interface RequestWindow {
   readonly ok: number;
   readonly failed: FailureCounts;
   readonly unknown: number;
-  /** The most that the harness was late with sending one. */
+  /** The harness's longest delay in sending one. */
   readonly lateMs: number;
-  /** From when each was due until it was answered, of those that were ok: an HdrHistogram, see `LatencyEncoder`. */
+  /** From when each was due until it was answered, for those that were ok: an HdrHistogram, see `LatencyEncoder`. */
   readonly latencies?: string;
-  /** Of those that were ok; left out where there is none. */
+  /** For those that were ok; omitted if there are none. */
   readonly good?: GoodEdges;
-  /** Around those that failed, and around those of which nothing is known. */
+  /** Around those that failed, and around those with an unknown outcome. */
   readonly bad?: Hole;
   readonly unsure?: Hole;
 }
@@ -80,7 +80,7 @@ export interface GoodEdges {
   readonly lastMs: number;
   /** When the first answer came. */
   readonly answeredMs: number;
-  /** When another request had last been sent before that, where the first of these waited for a while: no answer had come by then. */
+  /** If the first of these waited for a while: when another request was last sent before its answer, which had not come by then. */
   readonly sentMs?: number;
 }
 
@@ -89,11 +89,11 @@ export interface Hole {
   /** When the first and the last of them were due. */
   readonly firstMs: number;
   readonly lastMs: number;
-  /** When it was settled what became of the first. */
+  /** When the outcome of the first was known. */
   readonly settledMs: number;
   /** When the last good one before the first was due; null where there is none in this window. */
   readonly beforeMs: number | null;
-  /** When the first good one after the last was due, and when the first of those after it was answered; likewise. */
+  /** When the first good one after the last was due, and when the first later one was answered; null likewise. */
   readonly afterMs: number | null;
   readonly answeredMs: number | null;
   /** As in {@link GoodEdges}, of the first good one after the last. */

@@ -31,8 +31,7 @@ export function mostFailed(failed: RequestWindow['failed']): string | undefined 
 }
 
 /**
- * What a window says as one answer: bad when more than `badAbove` of the requests of which something is known failed,
- * unknown when nothing is known of most of them.
+ * A window as a single answer: bad if more than `badAbove` of the requests with a known outcome failed, unknown if most outcomes are unknown.
  *
  * @param badAbove 0 to 1; 0: any failure makes it bad
  */

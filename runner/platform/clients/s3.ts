@@ -12,7 +12,7 @@ export interface BucketAccess {
 }
 
 export interface S3Client {
-  /** @throws an error with the code `NoSuchBucket` when there is none, as the others do */
+  /** @throws an error with the code `NoSuchBucket` if there is no such bucket */
   access(bucket: string, signal?: AbortSignal): Promise<BucketAccess>;
   close(): void;
 }
@@ -20,7 +20,7 @@ export interface S3Client {
 const namespace = 'com.amazonaws.s3';
 const flag = 2;
 const blocks = ['BlockPublicAcls', 'IgnorePublicAcls', 'BlockPublicPolicy', 'RestrictPublicBuckets'];
-/** Smithy's trait of what is the whole body. */
+/** Smithy's trait for a member that is the whole body. */
 const body = (schema: unknown) => [schema, 16];
 
 /** Two calls of S3, each sent to the bucket's own region. The SDK is loaded only when a bucket is watched. */
@@ -69,7 +69,7 @@ async function connectInRegion(aws: AwsEnvironment, hooks: AwsHooks): Promise<S3
   };
 }
 
-/** What isn't set is told of as an error. */
+/** S3 reports an unset setting as an error. */
 async function orNone<T>(code: string, ask: () => Promise<T>): Promise<T | undefined> {
   try {
     return await ask();

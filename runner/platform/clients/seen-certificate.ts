@@ -1,12 +1,12 @@
 import type { PeerCertificate, TLSSocket } from 'node:tls';
 
-/** A certificate as a connection shows it. */
+/** A certificate as seen on a connection. */
 export interface SeenCertificate {
-  /** Whose it is: a server's, or the one that we show it. */
+  /** Whose it is: a server's, or our client certificate. */
   readonly of: 'api-server' | 'kubeconfig' | 'etcd' | 'etcd-client';
   /** The server of that connection: `10.0.0.1:6443`. */
   readonly at: string;
-  /** From when and until when it is valid, UTC. */
+  /** Its validity period, UTC. */
   readonly from: string;
   readonly until: string;
 }
@@ -14,16 +14,16 @@ export interface SeenCertificate {
 type Side = SeenCertificate['of'];
 
 /**
- * What both sides of a connection have shown, as soon as they have greeted each other.
+ * The certificates of both sides of a connection, once the handshake is done.
  *
- * @param sides whose that of the server is, and whose ours is; undefined for one that nobody would have to renew
+ * @param sides what to call the server's certificate and ours; undefined if nobody has to renew ours
  */
 export function seenOn(socket: TLSSocket, at: string, [theirs, ours]: readonly [Side, Side | undefined]): SeenCertificate[] {
   const own = ours && socket.getCertificate();
   return [...told(socket.getPeerCertificate(), theirs, at), ...(own ? told(own, ours, at) : [])];
 }
 
-/** Who shows none is told of as an object without anything in it. */
+/** A side without a certificate is reported as an empty object. */
 function told(certificate: PeerCertificate | object, of: Side, at: string): SeenCertificate[] {
   if (!('valid_to' in certificate)) return [];
   const { valid_from: from, valid_to: until } = certificate;

@@ -8,7 +8,7 @@ export interface SsmClient {
   /**
    * Runs a script on an instance, as root.
    *
-   * @returns undefined when the agent there could not be asked, or didn't come to an end
+   * @returns the result, or `why` if the agent couldn't be reached or didn't finish
    */
   run(instance: string, script: string, signal?: AbortSignal): Promise<(Ran & { readonly why?: undefined }) | { readonly why: string }>;
   close(): void;
@@ -22,16 +22,16 @@ interface Invocation {
   readonly StandardErrorContent?: string;
 }
 
-/** How long an agent may take to fetch a command; the service's least. */
+/** How long an agent may take to fetch a command; the service's minimum. */
 const fetchedWithinSeconds = 30;
 const askEveryMs = 250;
-/** How often a command is sent that is refused as there are too many, each time after twice as long. */
+/** How many times a throttled command is sent, doubling the pause each time. */
 const mostSent = 5;
-/** What the service tells of an output: its beginning. */
+/** The service returns only this much of the start of an output. */
 const mostTold = 24_000;
 const underWay = new Set(['Pending', 'InProgress', 'Delayed', 'Cancelling']);
 
-/** Systems Manager speaks as CloudTrail does. Loads the SDK: only when a machine is reached. */
+/** Systems Manager uses the same protocol as CloudTrail. Loads the SDK: only when a machine is reached. */
 export async function connectSsm(aws: AwsEnvironment, hooks: AwsHooks): Promise<SsmClient> {
   const service = {
     name: 'ssm',
@@ -39,7 +39,7 @@ export async function connectSsm(aws: AwsEnvironment, hooks: AwsHooks): Promise<
     namespace: 'com.amazonaws.ssm',
     settings: { xmlNamespace: 'http://ssm.amazonaws.com/doc/2014-11-06/', version: '2014-11-06', serviceTarget: 'AmazonSSM' },
   } as const;
-  // A command that is sent again runs again; what only looks may be asked again.
+  // A command that is resent runs again; only reads may be retried.
   const [sender, looker] = await Promise.all([connectDescribed(aws, hooks, { ...service, maxAttempts: 1 }), connectDescribed(aws, hooks, service)]);
   const sendCommand = sender.operation<object, { readonly Command?: { readonly CommandId?: string } }>(
     'SendCommand',
@@ -51,7 +51,7 @@ export async function connectSsm(aws: AwsEnvironment, hooks: AwsHooks): Promise<
     { CommandId: text, InstanceId: text },
     { Status: text, StatusDetails: text, ResponseCode: number, StandardOutputContent: text, StandardErrorContent: text },
   );
-  /** What is refused for being one too many has not begun. */
+  /** A throttled command has not started. */
   const send = async (command: object, signal: AbortSignal | undefined): Promise<string | undefined> => {
     for (let sent = 1; ; sent += 1) {
       try {
@@ -69,20 +69,20 @@ export async function connectSsm(aws: AwsEnvironment, hooks: AwsHooks): Promise<
       try {
         CommandId = await send(sending, signal);
       } catch (error) {
-        if (codeOf(error) === 'InvalidInstanceId') return { why: 'Systems Manager knows no agent there that runs' };
+        if (codeOf(error) === 'InvalidInstanceId') return { why: 'Systems Manager has no running agent on that instance' };
         throw error;
       }
       for (;;) {
         await hooks.clock.sleep(askEveryMs, signal);
         const invocation = await getCommandInvocation({ CommandId, InstanceId }, signal).catch((error: unknown): Invocation => {
-          // It is told of a moment after it was sent, and runs on while nobody may look.
+          // It only shows up a moment after it was sent, and keeps running while we are throttled.
           if (codeOf(error) === 'InvocationDoesNotExist' || isThrottled(error)) return { Status: 'Pending' };
           throw error;
         });
         const { Status = '', StatusDetails = Status, ResponseCode = -1, StandardOutputContent = '', StandardErrorContent = '' } = invocation;
         if (underWay.has(Status)) continue;
         if (ResponseCode < 0) return { why: `Systems Manager says ${StatusDetails}` };
-        if (StandardOutputContent.length >= mostTold) return { why: `it said more than the ${mostTold} characters that Systems Manager tells` };
+        if (StandardOutputContent.length >= mostTold) return { why: `it printed more than the ${mostTold} characters that Systems Manager returns` };
         return { exitCode: ResponseCode, output: [StandardOutputContent, StandardErrorContent].map((part) => part.trimEnd()).filter(Boolean).join('\n') };
       }
     },

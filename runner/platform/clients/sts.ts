@@ -6,9 +6,9 @@ import type { Variables } from './proxy.ts';
 export interface StsClient {
   /** The twelve digits of the account that the credentials belong to. */
   accountId(signal?: AbortSignal): Promise<string>;
-  /** Whose credentials they are, as the answer about the account told; undefined before that was asked for. */
+  /** The identity behind the credentials, from the response to `accountId`; undefined before that call. */
   callerArn(): string | undefined;
-  /** When the credentials end for good, if that is before `untilMs` (UTC) or not told; undefined when they last, or renew themselves. */
+  /** When the credentials expire for good, if that is before `untilMs` (UTC) or unknown; undefined if they last or renew themselves. */
   endsBefore(untilMs: number, signal?: AbortSignal): Promise<SessionEnd | undefined>;
   close(): void;
 }

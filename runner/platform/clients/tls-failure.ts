@@ -2,11 +2,11 @@ import { X509Certificate } from 'node:crypto';
 import { connect, createSecureContext, type ConnectionOptions, type DetailedPeerCertificate, type TLSSocket } from 'node:tls';
 import { messageOf } from '../../core/index.ts';
 
-/** The two ends of a connection, and what they trust each other by, as they are called where it is told. */
+/** The names used in messages for the two ends of a connection and their certificates. */
 export interface TlsEnds {
   /** `the member`, `the API server`. */
   readonly server: string;
-  /** Where the authorities are that it is trusted by: `etcd.tls.ca`. */
+  /** Where its trusted CAs are configured: `etcd.tls.ca`. */
   readonly ca: string;
   /** Where our own certificate is. */
   readonly cert: string;
@@ -21,31 +21,31 @@ export function isOfTls(error: unknown): boolean {
   return typeof code === 'string' && codes.test(code);
 }
 
-/** Why certificates and a key can't be used at all, whoever is asked; undefined where they can. */
+/** Why certificates and a key can't be used with any server; undefined if they can. */
 export function whyUnusable({ ca, cert, key }: Readonly<Partial<Record<'ca' | 'cert' | 'key', Buffer | string | undefined>>>): string | undefined {
-  if (ca !== undefined && !ca.includes('-----BEGIN ')) return 'the authorities are not in PEM';
+  if (ca !== undefined && !ca.includes('-----BEGIN ')) return 'the CA file is not in PEM';
   try {
     createSecureContext({ ca, cert, key });
     return undefined;
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ERR_OSSL_X509_KEY_VALUES_MISMATCH' || code === 'ERR_OSSL_X509_KEY_TYPE_MISMATCH') return 'the key is that of another certificate';
-    return /interrupted or cancelled|bad decrypt|bad password/i.test(messageOf(error)) ? 'the key has a passphrase, for which nobody can be asked here' : `certificate or key is not in PEM, or is damaged (${messageOf(error).replace(/^error:\w+:/, '')})`;
+    if (code === 'ERR_OSSL_X509_KEY_VALUES_MISMATCH' || code === 'ERR_OSSL_X509_KEY_TYPE_MISMATCH') return 'the key belongs to a different certificate';
+    return /interrupted or cancelled|bad decrypt|bad password/i.test(messageOf(error)) ? 'the key has a passphrase, which cannot be entered here' : `certificate or key is not in PEM, or is damaged (${messageOf(error).replace(/^error:\w+:/, '')})`;
   }
 }
 
-/** What a connection is made with, as for Node's own `connect`. */
+/** The connection options, as for Node's own `connect`. */
 export interface TlsDial extends Pick<ConnectionOptions, 'host' | 'port' | 'servername' | 'ALPNProtocols' | 'ca' | 'key'> {
   readonly cert?: Buffer | string | undefined;
-  /** Without TLS, as somebody thought that it has none. */
+  /** The endpoint is configured without TLS. */
   readonly isPlain?: boolean;
 }
 
 /**
- * Why a server can't be asked, where that is because of TLS. Node's errors don't say which certificate has expired, nor when: so it is
- * looked at on one more connection, on which nobody is verified and nothing is sent.
+ * Why a server can't be reached, if TLS is the cause. Node's errors don't say which certificate has expired, or when, so this opens one more
+ * connection, which verifies nothing and sends nothing.
  *
- * @param signal ends the look
+ * @param signal aborts the check
  * @returns undefined when nothing is wrong with TLS, or nobody answers
  */
 export async function whyTlsFails({ isPlain = false, ...dial }: TlsDial, ends: TlsEnds, nowMs: number, signal: AbortSignal): Promise<string | undefined> {
@@ -58,7 +58,7 @@ export async function whyTlsFails({ isPlain = false, ...dial }: TlsDial, ends: T
     .once('secureConnect', () => {
       const why = isPlain ? `${ends.server} speaks TLS only: give an https address` : whyUntrusted(socket, ends, nowMs);
       if (why !== undefined) resolve(why);
-      // By TLS 1.3, the server looks at ours only now.
+      // With TLS 1.3, the server only checks our certificate now.
       else socket.resume();
     })
     .on('error', (error) => resolve(isPlain ? undefined : whyRefused(error, dial.cert, ends, nowMs)))
@@ -71,7 +71,7 @@ export async function whyTlsFails({ isPlain = false, ...dial }: TlsDial, ends: T
   }
 }
 
-/** Why Node doesn't trust the other end of a connection that verifies nobody; undefined where it does. */
+/** Why Node wouldn't trust the peer of an unverified connection; undefined if it would. */
 export function whyUntrusted(socket: TLSSocket, { server, ca }: TlsEnds, nowMs: number): string | undefined {
   // A code, whatever its type says.
   const code = socket.authorizationError as unknown as string | null | undefined;
@@ -88,25 +88,25 @@ export function whyUntrusted(socket: TLSSocket, { server, ca }: TlsEnds, nowMs: 
 }
 
 /**
- * What the server, or OpenSSL, has against a connection.
+ * Why the server, or OpenSSL, refused a connection.
  *
  * @param cert ours, if there is one
- * @returns undefined when it is nothing of TLS
+ * @returns undefined if the cause isn't TLS
  */
 export function whyRefused(error: Error, cert: Buffer | string | undefined, ends: TlsEnds, nowMs: number): string | undefined {
   const { server, cert: ours } = ends;
   const alert = /alert ([a-z ]+)/i.exec(error.message)?.[1];
   if (alert !== undefined && /certificate|unknown ca|access denied|handshake failure/.test(alert)) {
-    return cert === undefined ? `${server} wants a certificate of ours (${alert}): give ${ours}` : whyOursRefused(cert, ends, nowMs, ` (${alert})`);
+    return cert === undefined ? `${server} requires a client certificate (${alert}): give ${ours}` : whyOursRefused(cert, ends, nowMs, ` (${alert})`);
   }
-  if (/wrong version number|packet length too long|http request|unknown protocol/i.test(error.message)) return `${server} speaks without TLS: give an http address`;
+  if (/wrong version number|packet length too long|http request|unknown protocol/i.test(error.message)) return `${server} does not use TLS: give an http address`;
   return isOfTls(error) ? messageOf(error) : undefined;
 }
 
 /**
  * Why a server refuses our certificate.
  *
- * @param said what it said, as it goes on after "refuses our certificate"
+ * @param said the server's reason, as a phrase that follows "refuses our certificate"
  */
 export function whyOursRefused(cert: Buffer | string, { server, cert: ours }: TlsEnds, nowMs: number, said = ''): string {
   const { validFromDate, validToDate } = new X509Certificate(cert);
@@ -114,7 +114,7 @@ export function whyOursRefused(cert: Buffer | string, { server, cert: ours }: Tl
   return outside === undefined ? `${server} refuses our certificate, ${ours}${said}: it has to come from an authority that ${server} trusts` : `our certificate, ${ours}, ${outside}`;
 }
 
-/** The server's own certificate first, then who signed it, and so on. */
+/** The server's own certificate first, then its issuer, and so on. */
 function chainOf(own: DetailedPeerCertificate | object): DetailedPeerCertificate[] {
   const chain: DetailedPeerCertificate[] = [];
   for (let at = own as DetailedPeerCertificate | undefined; at?.valid_to !== undefined && !chain.some(({ fingerprint256 }) => fingerprint256 === at!.fingerprint256); at = at.issuerCertificate) chain.push(at);
@@ -125,9 +125,9 @@ function named({ CN: name, O: organization }: DetailedPeerCertificate['subject']
   return [name ?? organization ?? 'without a name'].flat().join(', ');
 }
 
-/** How a certificate is outside of its time; undefined when it isn't. */
+/** How a certificate is outside its validity period; undefined if it isn't. */
 function whenOutside({ fromMs, untilMs }: { readonly fromMs: number; readonly untilMs: number }, nowMs: number): string | undefined {
   const at = (ms: number): string => `${new Date(ms).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
   if (untilMs < nowMs) return `expired at ${at(untilMs)}: renew it`;
-  return fromMs > nowMs ? `is valid only from ${at(fromMs)} on: look at the clocks of both machines` : undefined;
+  return fromMs > nowMs ? `is valid only from ${at(fromMs)}: check the clocks of both machines` : undefined;
 }

@@ -1,4 +1,4 @@
-/** @returns milliseconds since 1970; never, for one that is no JWT or says nothing of an end */
+/** @returns milliseconds since 1970; infinity if it isn't a JWT or has no expiry */
 export function endOfToken(token: string): number {
   const [, claims, ...more] = token.split('.');
   if (claims === undefined || more.length !== 1) return Infinity;

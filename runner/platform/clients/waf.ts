@@ -14,11 +14,11 @@ export interface WebAcl {
 
 export interface WebAclRule {
   readonly name: string;
-  /** What its labels say, as far as they are ours: a rule has no tags. */
+  /** Our tags, decoded from its labels: a rule can't have tags. */
   readonly tags: Tags;
 }
 
-/** A rule that blocks the requests in which a header says exactly this. */
+/** A rule that blocks requests in which a header has exactly this value. */
 export interface HeaderRule extends WebAclRule {
   readonly header: string;
   readonly value: string;
@@ -26,14 +26,15 @@ export interface HeaderRule extends WebAclRule {
 
 export interface WafClient {
   acls(signal?: AbortSignal): Promise<WebAcl[]>;
-  /** @returns undefined when the web ACL is not there */
+  /** @returns undefined if the web ACL doesn't exist */
   rules(acl: WebAcl, signal?: AbortSignal): Promise<WebAclRule[] | undefined>;
-  /** Adds a rule, and leaves all others as they are. Does nothing where there is one of that name. */
+  /** Adds a rule, and leaves all others as they are. Does nothing if one with that name exists. */
   addRule(acl: WebAcl, rule: HeaderRule, signal?: AbortSignal): Promise<void>;
   /**
-   * Takes a rule out by its name. Where none is told of, all is set as it is: AWS takes a change only from who has seen the last one.
+   * Removes a rule by name. If it isn't listed, the ACL is written back unchanged: AWS only accepts an update based on the latest version, so that
+   * proves the read was current.
    *
-   * @returns whether it is out; not where AWS still told of the past
+   * @returns whether it is gone; false if AWS was still returning stale data
    */
   removeRule(acl: WebAcl, name: string, signal?: AbortSignal): Promise<boolean>;
   close(): void;
@@ -45,15 +46,15 @@ const listed = z.object({ WebACLs: z.array(z.object({ Name: z.string(), Id: z.st
 type Rule = z.output<typeof rule>;
 
 const scope = 'REGIONAL';
-/** What a web ACL tells of itself and an update doesn't take. All else it has to say again, or that would be lost: also what is newer than this. */
+/** The fields that a web ACL reports but an update doesn't accept. Everything else must be sent back or it is lost, including fields newer than this code. */
 export const readOnlyInWebAcl: readonly string[] = ['ARN', 'Capacity', 'LabelNamespace', 'ManagedByFirewallManager', 'PostProcessFirewallManagerRuleGroups', 'PreProcessFirewallManagerRuleGroups', 'RetrofittedByFirewallManager'];
-/** Others may change it between a look and an update. */
+/** Others may change it between a read and an update. */
 const mostTries = 10;
 
-/** A part of a label has 128 characters at the most; and in hexadecimal no word that AWS keeps for itself. */
+/** A label segment has at most 128 characters, and in hexadecimal it can't contain a word that AWS reserves. */
 const longestPart = 120;
 
-/** Labels are what a rule can carry: each says a part of a tag's value. */
+/** A rule can carry labels: each holds part of a tag's value. */
 export function labelsOf(tags: Tags): { readonly Name: string }[] {
   return Object.entries(tags).flatMap(([key, value]) =>
     (Buffer.from(value).toString('hex').match(new RegExp(`.{1,${longestPart}}`, 'g')) ?? []).map((part, index) => ({ Name: `${key}:${index}:${part}` })));
@@ -68,7 +69,7 @@ export function tagsIn(labels: readonly { readonly Name: string }[]): Tags {
   return Object.fromEntries([...byKey].map(([key, own]) => [key, Buffer.from(own.sort((a, b) => a.index - b.index).map(({ part }) => part).join(''), 'hex').toString()]));
 }
 
-/** AWS WAF speaks as CloudTrail does. Loads the SDK: only when a web ACL is looked at. */
+/** AWS WAF uses the same protocol as CloudTrail. Loads the SDK: only when a web ACL is looked at. */
 export async function connectWaf(aws: AwsEnvironment, hooks: AwsHooks): Promise<WafClient> {
   const waf = await connectDescribed(aws, hooks, {
     name: 'wafv2',
@@ -79,17 +80,17 @@ export async function connectWaf(aws: AwsEnvironment, hooks: AwsHooks): Promise<
   const named = { Name: text, Scope: text, Id: text };
   const list = waf.operation<object, object>('ListWebACLs', { Scope: text, NextMarker: text }, { WebACLs: anything, NextMarker: text });
   const get = waf.operation<object, object>('GetWebACL', named, { WebACL: anything, LockToken: text });
-  /** What a message doesn't list is not sent. */
+  /** Members that the schema doesn't list aren't sent. */
   const update = (input: object, signal: AbortSignal | undefined): Promise<object> =>
     waf.operation<object, object>('UpdateWebACL', Object.fromEntries(Object.keys(input).map((key) => [key, anything])), { NextLockToken: text })(input, signal);
 
-  /** @param next the rules that there should be; undefined where they are as they should be */
+  /** @param next the desired rules; undefined if no change is needed */
   async function change({ name: Name, id: Id }: WebAcl, next: (rules: readonly Rule[]) => readonly object[] | undefined, signal: AbortSignal | undefined): Promise<void> {
     for (let tries = 1; ; tries += 1) {
       const { WebACL, LockToken } = got.parse(await get({ Name, Id, Scope: scope }, signal));
       const Rules = next(WebACL.Rules ?? []);
       if (!Rules) return;
-      // A description that was never given is told as an empty one, which an update refuses.
+      // A missing description is reported as an empty one, which an update rejects.
       const same = Object.fromEntries(Object.entries(WebACL).filter(([key, value]) => !readOnlyInWebAcl.includes(key) && value !== null && value !== ''));
       try {
         return void (await update({ ...same, Name, Id, Scope: scope, LockToken, Rules }, signal));
@@ -119,7 +120,7 @@ export async function connectWaf(aws: AwsEnvironment, hooks: AwsHooks): Promise<
     addRule: (acl, { name, header, value, tags }, signal) =>
       change(acl, (rules) => {
         if (rules.some(({ Name }) => Name === name)) return undefined;
-        // The lowest number that is free: it is tried first, where others leave room.
+        // The lowest free number, so that it is evaluated first if the other rules leave room.
         const taken = new Set(rules.map(({ Priority }) => Priority));
         const priority = Array.from({ length: rules.length + 1 }, (_, number) => number).find((number) => !taken.has(number))!;
         return [...rules, blocking({ name, header, value, tags }, priority)];

@@ -5,20 +5,20 @@ import { inCluster, type Environment } from '../../environment/index.ts';
 import { writtenLogin } from './kubernetes-config.ts';
 import { endOfToken } from './token-end.ts';
 
-/** Credentials that say themselves until when they are good. */
+/** Credentials that state their own expiry. */
 export interface WrittenCredential {
   /** For people: `the token of context prod in /home/kim/.kube/config`. */
   readonly says: string;
   /** Milliseconds since 1970. */
   readonly endsMs: number;
-  /** Of a file, which is read again: by then whoever renews it has done so. */
+  /** For a file, which is reread: the time by which it should have been renewed. */
   readonly renewedByMs?: number;
 }
 
 /**
- * What the kubeconfig's user shows to the API server, as far as nobody renews it: where that are two things, the one that lasts longer.
+ * The static credential of the kubeconfig's user; if there are two, the one that lasts longer.
  *
- * @returns undefined where a plugin, a provider or whoever writes a token file renews it, and where it doesn't say when it ends
+ * @returns undefined if a plugin, a provider or a token file renews it, or it states no expiry
  */
 export async function kubeconfigCredential({ kubeconfig, context }: NonNullable<Environment['kubernetes']>): Promise<WrittenCredential | undefined> {
   const written = kubeconfig === inCluster ? undefined : await orNothing(() => writtenLogin(kubeconfig, context));
@@ -39,10 +39,10 @@ export async function etcdCredential({ tls }: NonNullable<Environment['etcd']>):
   return tls?.cert === undefined ? undefined : certificateIn(tls.cert, `the client certificate for etcd in ${tls.cert}`);
 }
 
-/** Whoever renews a certificate in a file does so while at least this part of its time is left. */
+/** A certificate in a file is normally renewed while at least this share of its lifetime is left. */
 const renewedAtLeft = 1 / 3;
 
-/** @param pem itself, or the path of its file */
+/** @param pem the PEM itself, or the path of its file */
 async function certificateIn(pem: Buffer | string, says: string): Promise<WrittenCredential | undefined> {
   return orNothing(async () => {
     const { validFromDate, validToDate } = new X509Certificate(typeof pem === 'string' ? await readFile(pem) : pem);
@@ -51,7 +51,7 @@ async function certificateIn(pem: Buffer | string, says: string): Promise<Writte
   });
 }
 
-/** What can't be read tells nothing here: whoever connects with it says why. */
+/** Unreadable credentials are ignored here: connecting with them reports the problem. */
 async function orNothing<T>(read: () => Promise<T>): Promise<T | undefined> {
   try {
     return await read();

@@ -4,7 +4,7 @@ import type { AwsEnvironment } from './aws-link.ts';
 import type { AwsHooks } from './aws.ts';
 import { allPages, anything, connectDescribed, inPath, text } from './described-service.ts';
 
-/** Traffic of a load balancer that is moved away from a zone, and comes back by itself when its time is over. */
+/** A shift of a load balancer's traffic away from a zone, which ends by itself when it expires. */
 export interface ZonalShift {
   readonly id: string;
   /** The ARN of the load balancer. */
@@ -25,16 +25,16 @@ export interface NewZonalShift extends Pick<ZonalShift, 'resource' | 'awayFrom' 
 
 export interface ZonalShiftClient {
   /**
-   * Away from which zones traffic is moved now, by their ids, whoever has moved it: people, a practice run or AWS itself.
+   * The ids of the zones that traffic is currently shifted away from, whether by people, a practice run or AWS itself.
    *
    * @returns undefined where traffic can't be moved: the load balancer doesn't allow it, or is gone
    */
   movedFrom(resource: string, signal?: AbortSignal): Promise<string[] | undefined>;
-  /** @returns its id. @throws an error with the code `ConflictException` where there is one for this resource */
+  /** @returns its id. @throws an error with the code `ConflictException` if this resource already has one */
   start(shift: NewZonalShift, signal?: AbortSignal): Promise<string>;
-  /** Those that are in force, of one resource or of all. */
+  /** The active shifts, of one resource or of all. */
   active(resource?: string, signal?: AbortSignal): Promise<ZonalShift[]>;
-  /** @returns false when it had ended before. @throws an error with the code `ResourceNotFoundException` where there is none */
+  /** @returns false if it had already ended. @throws an error with the code `ResourceNotFoundException` if there is no such shift */
   cancel(id: string, signal?: AbortSignal): Promise<boolean>;
   close(): void;
 }

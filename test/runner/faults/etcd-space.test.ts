@@ -46,7 +46,7 @@ describe('etcd-space', () => {
     one.aws.etcd.outOfSpace.add('333');
     assert.equal(await one.undo(plan), 'disarmed the NOSPACE alarm from this fault');
     assert.deepEqual([...one.aws.etcd.outOfSpace], ['333']);
-    assert.match(one.missed.join(), /^etcd has raised the alarm NOSPACE at member peer-3: it refuses writes, as its space is used up/);
+    assert.match(one.missed.join(), /^etcd has raised the alarm NOSPACE at member peer-3: it refuses writes because it is out of space/);
   });
 
   it('waits for an alarm of which nobody knows whether it was raised', async () => {
@@ -94,8 +94,8 @@ describe('etcd-space', () => {
       const limits = { quorumLoss: 'expected' } as const;
       const first = planned(await one.plan());
       await one.inject(first);
-      assert.match(await refusals(one.aws, { limits }), /^etcd has the alarm NOSPACE of a drill \(etcd-space\), and refuses writes: .*firedrill recover --sweep$/);
-      assert.match(await refusals(one.aws, { limits, hit: [first] }), /^etcd has the alarm NOSPACE of a drill/);
+      assert.match(await refusals(one.aws, { limits }), /^etcd has the alarm NOSPACE from a drill \(etcd-space\), and refuses writes: .*firedrill recover --sweep$/);
+      assert.match(await refusals(one.aws, { limits, hit: [first] }), /^etcd has the alarm NOSPACE from a drill/);
       const other = { ...first, id: 'other', kind: 'k', targets: [] };
       assert.equal(await refusals(one.aws, { limits, hit: [first] }, other), '', 'other faults of this drill may begin meanwhile');
       one.aws.etcd.outOfSpace.add('222');

@@ -48,7 +48,7 @@ export class FakeMachines {
       isAlive: async ({ id }) => this.#isUp(id),
       begin: async (machine, { key, tags }) => {
         const place = placeOf(machine, key);
-        if (this.inForce.has(place)) throw new Error(`${machine.name}: ${key} is in force here already`);
+        if (this.inForce.has(place)) throw new Error(`${machine.name}: ${key} is already in force here`);
         await this.#change(`(on ${machine.id}) begin`, () => this.inForce.set(place, tags));
       },
       see: async (machine, { key }) => {

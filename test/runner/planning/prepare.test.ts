@@ -133,7 +133,7 @@ describe('a drill whose fault looks at the platform while that throttles', () =>
   });
 
   it('is given up after a while, and says what throttles it', async () => {
-    await assert.rejects(plannedAfter(Infinity), { exitCode: 4, message: 'AWS throttles DescribeAutoScalingGroups (Throttling) and has refused it 5 times; try again when this account makes fewer calls' });
+    await assert.rejects(plannedAfter(Infinity), { exitCode: 4, message: 'AWS is throttling DescribeAutoScalingGroups (Throttling) and refused it 5 times; try again when this account makes fewer calls' });
   });
 });
 
@@ -235,7 +235,7 @@ describe('the rights on AWS that a drill needs', () => {
     const { said, changes, tookMs } = await preparing((action) => !action.startsWith('Describe'));
     assert.ok(said instanceof DryRunIgnored);
     assert.equal(said.exitCode, 3);
-    assert.match(said.message, /^AWS carried out \w+, though it was only asked whether that is allowed \(DryRun\): it changed nothing; nothing more is asked of this endpoint$/m);
+    assert.match(said.message, /^AWS carried out \w+, although it was only a dry run \(DryRun\): it changed nothing; no more requests are sent to this endpoint$/m);
     assert.deepEqual(changes.toSorted(), ['DeleteTags', 'StartInstances']);
     assert.equal(tookMs, 0, 'it is not tried again');
   });

@@ -43,7 +43,7 @@ describe('the members of etcd, whoever answers first', () => {
   }
 
   it('are nobody where as many answer for one cluster as for another: both are named', () =>
-    assert.rejects(seen([['cafe', 'a'], ['beef', 'b']], 0), { exitCode: 2, message: 'the endpoints are of different clusters: a:1 of etcd cluster cafe; b:1 of etcd cluster beef; name those of one' }));
+    assert.rejects(seen([['cafe', 'a'], ['beef', 'b']], 0), { exitCode: 2, message: 'the endpoints belong to different clusters: a:1 of etcd cluster cafe; b:1 of etcd cluster beef; list the endpoints of just one' }));
   it('are nobody where all answer for others than the environment names', () =>
     assert.rejects(seen([[otherCluster('cafe')], [otherCluster('cafe')]], 0), { exitCode: 3, message: /^refused: the endpoints are those of etcd cluster cafe, the environment file names beef; check etcd\.endpoints$/ }));
   it('are not known where one is down, and another one answers for another cluster', () =>

@@ -66,7 +66,7 @@ describe('probe datadog', () => {
 
   it('is unknown while Datadog is down, and does not ask until its rate limit is reset', async () => {
     const { ask } = await service.open({ monitor: 1 });
-    for (const [reply, why] of [[[503, ''], 'HTTP 503'], [[200, {}], "the answer is not Datadog's"], [[429, {}, { 'x-ratelimit-reset': '600' }], 'its rate limit is used up']] as const) {
+    for (const [reply, why] of [[[503, ''], 'HTTP 503'], [[200, {}], "the response is not from Datadog"], [[429, {}, { 'x-ratelimit-reset': '600' }], 'its rate limit is used up']] as const) {
       instead = reply;
       assert.deepEqual(await ask(), { value: 'unknown', why: `Datadog can't be queried: ${why}` });
     }

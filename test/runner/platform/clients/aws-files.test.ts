@@ -114,11 +114,11 @@ describe("AWS's configuration files", () => {
 
   it('that name what is not there say so', async () => {
     const sso = `sso_account_id = ${account}\nsso_role_name = drills\n`;
-    await assert.rejects(ask('a', { config: `[profile a]\nsso_session = my corp\n${sso}` }, {}, url), /^ExpectedError: AWS credentials: profile a logs in by sso-session my corp, which AWS's configuration file doesn't have/);
+    await assert.rejects(ask('a', { config: `[profile a]\nsso_session = my corp\n${sso}` }, {}, url), /^ExpectedError: AWS credentials: profile a logs in with sso-session my corp, which AWS's configuration file doesn't have/);
     await assert.rejects(ask('a', { config: `[profile a]\nsso_session = my corp\n${sso}[sso-session "my corp"]\nsso_region = eu-west-1\nsso_start_url = https://sso.test/start\n` }, {}, url), {
-      message: 'AWS credentials: the login by SSO is over; log in again: aws sso login --profile a',
+      message: 'AWS credentials: the SSO login has expired; log in again: aws sso login --profile a',
     });
-    await assert.rejects(ask('a', { config: `[profile a]\nservices = b\n${keys('one')}` }), /profile a in AWS's configuration file names services b, and there is no section \[services b\]/);
+    await assert.rejects(ask('a', { config: `[profile a]\nservices = b\n${keys('one')}` }), /profile a in AWS's configuration file names services b, but there is no section \[services b\]/);
   });
 
   it('that are broken in any way are used, or refused in words', async () => {

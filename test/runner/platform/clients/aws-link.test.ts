@@ -141,8 +141,8 @@ describe('the way to AWS', () => {
   });
 
   it('is refused by name where a variable cannot be used', async () => {
-    await assert.rejects(ask({ HTTPS_PROXY: 'socks5://root:canary@127.0.0.1:1' }), { message: 'the variable HTTPS_PROXY names no proxy that can be used; give one of HTTP, such as http://proxy.example.com:3128' });
-    await assert.rejects(ask({ AWS_CA_BUNDLE: join(folder, 'nothing') }), /^ExpectedError: the variable AWS_CA_BUNDLE is .*nothing, which can't be read: .*; give a file of certificates in PEM/);
+    await assert.rejects(ask({ HTTPS_PROXY: 'socks5://root:canary@127.0.0.1:1' }), { message: 'the variable HTTPS_PROXY is not a usable proxy; give an HTTP proxy, such as http://proxy.example.com:3128' });
+    await assert.rejects(ask({ AWS_CA_BUNDLE: join(folder, 'nothing') }), /^ExpectedError: the variable AWS_CA_BUNDLE is .*nothing, which can't be read: .*; give a PEM file with certificates/);
   });
 
   it('leaves out what NO_PROXY means: names, their domains, one port of them, everything', () => {
@@ -238,8 +238,8 @@ describe('the credentials of a profile', () => {
       `[profile sso]\nsso_start_url = https://sso.test/start\nsso_region = eu-west-1\nsso_account_id = ${account}\nsso_role_name = drills\n[profile code]\nrole_arn = arn:aws:iam::${account}:role/drills\nsource_profile = own\nmfa_serial = arn:aws:iam::${account}:mfa/me\n`,
     );
     writeFileSync(join(folder, 'credentials'), '[own]\naws_access_key_id = id\naws_secret_access_key = secret\n');
-    await assert.rejects(said('sso'), { message: 'AWS credentials: the login by SSO is over; log in again: aws sso login --profile sso' });
-    await assert.rejects(said('code'), /^ExpectedError: AWS credentials: the profile wants a code \(mfa_serial\).*aws configure export-credentials --profile code/);
+    await assert.rejects(said('sso'), { message: 'AWS credentials: the SSO login has expired; log in again: aws sso login --profile sso' });
+    await assert.rejects(said('code'), /^ExpectedError: AWS credentials: the profile needs an MFA code \(mfa_serial\).*aws configure export-credentials --profile code/);
     await assert.rejects(said('nosuch'), /^ExpectedError: AWS credentials: AWS's configuration files have no profile nosuch; check aws\.profile/);
     await assert.rejects(said(undefined, { AWS_PROFILE: 'nosuch' }), /have no profile nosuch/);
   });

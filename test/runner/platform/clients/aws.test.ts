@@ -35,7 +35,7 @@ describe('the AWS clients', () => {
   for (const [name, raw] of Object.entries(notAnswers)) {
     it(`do not take ${name} for "there are none"`, async () => {
       say = () => ({ raw });
-      await assert.rejects((await world.ec2()).instances(), /DescribeInstances: the answer is not AWS's/);
+      await assert.rejects((await world.ec2()).instances(), /DescribeInstances: the response is not from AWS/);
     });
   }
 
@@ -46,7 +46,7 @@ describe('the AWS clients', () => {
     assert.equal(asked, 3);
     server.requests.length = 0;
     say = () => ({ raw: '' });
-    await assert.rejects((await world.ec2()).terminate(['i-1']), /TerminateInstances: the answer is not AWS's \(nothing\)/);
+    await assert.rejects((await world.ec2()).terminate(['i-1']), /TerminateInstances: the response is not from AWS \(nothing\)/);
     assert.equal(server.requests.length, 1);
   });
 
@@ -200,7 +200,7 @@ describe('the AWS clients', () => {
     assert.deepEqual(await (await world.ec2()).instances(), []);
     assert.equal(world.calls.byAction.get('DescribeInstances'), 3);
     assert.equal(told.length, 1);
-    assert.match(told[0]!, /throttles DescribeInstances \(RequestLimitExceeded\)/);
+    assert.match(told[0]!, /throttling DescribeInstances \(RequestLimitExceeded\)/);
   });
 
   describe('tell of each call that changes something', () => {
@@ -298,7 +298,7 @@ describe('the AWS clients', () => {
 
   it('cannot be had on an environment without AWS', async () => {
     const bare = connect(environmentSchema.parse({ name: 'bare' }), { run: 'r', version: '0', clock: realClock, mask: createMask() });
-    await assert.rejects(bare.ec2(), (error) => error instanceof ExpectedError && /bare has no aws part/.test(error.message));
+    await assert.rejects(bare.ec2(), (error) => error instanceof ExpectedError && /bare has no aws section/.test(error.message));
   });
 });
 

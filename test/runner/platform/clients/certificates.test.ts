@@ -68,6 +68,6 @@ describe('the certificates that connections show', () => {
     const dns = connectDns(undefined);
     const seen = await etcdCertificates(etcdAt(...ports, 1), { dns, clock: realClock });
     assert.deepEqual(seen.map(({ of, at, until }) => [of, at, daysLeft(until)]), [...ports.map((port) => ['etcd', `127.0.0.1:${port}`, 1]), ['etcd-client', `127.0.0.1:${ports[0]}`, 1]]);
-    await assert.rejects(etcdCertificates(etcdAt(1), { dns, clock: realClock }), { name: 'ExpectedError', message: /no member of etcd shows its certificate: .*ECONNREFUSED/ });
+    await assert.rejects(etcdCertificates(etcdAt(1), { dns, clock: realClock }), { name: 'ExpectedError', message: /no etcd member presented a certificate: .*ECONNREFUSED/ });
   });
 });

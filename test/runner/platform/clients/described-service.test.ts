@@ -58,10 +58,10 @@ describe('services of AWS that are asked without a client of their own', () => {
 
   it('says so where a web page answers in place of a service, and a sweep looks for nothing in what is not served', async () => {
     say = () => ({ status: 404, body: '<!doctype html><title>Not Found</title>' });
-    await assert.rejects((await world.zonalShift()).active(), /^NotServed: AWS ListZonalShifts: http:\S+ answered with a web page \(HTTP 404\), not as AWS does: this service does not seem to be served there$/);
+    await assert.rejects((await world.zonalShift()).active(), /^NotServed: AWS ListZonalShifts: http:\S+ answered with a web page \(HTTP 404\), not an AWS response: this service does not seem to be available there$/);
     assert.deepEqual(await activeShifts(world), []);
     say = () => ({ status: 403, body: '<h1>Blocked</h1>' });
-    await assert.rejects(activeShifts(world), /\(HTTP 403\), not as AWS does; check what stands in front of it/);
+    await assert.rejects(activeShifts(world), /\(HTTP 403\), not an AWS response; check what sits in front of it/);
   });
 
   it('FIS: starts, follows and stops an experiment by its REST API', async () => {
@@ -139,7 +139,7 @@ describe('services of AWS that are asked without a client of their own', () => {
 
     it('takes neither a machine without an agent nor half an output for an answer', async () => {
       say = () => refused('InvalidInstanceId');
-      assert.deepEqual(await ssm.run('i-1', 'true'), { why: 'Systems Manager knows no agent there that runs' });
+      assert.deepEqual(await ssm.run('i-1', 'true'), { why: 'Systems Manager has no running agent on that instance' });
       asked = [];
       say = () => (asked.length === 1 ? sent : { body: { Status: 'Success', ResponseCode: 0, StandardOutputContent: 'x'.repeat(24_000) } });
       assert.match((await ssm.run('i-1', 'true')).why ?? '', /more than the 24000 characters/);

@@ -81,11 +81,11 @@ describe('a dry run of EC2', () => {
     await eventually('the machine to run', () => aws.hypervisor.running.has(Instances![0]!.InstanceId!));
     const examples = await ec2.examples(['CreateNetworkAcl', 'CreateSecurityGroup'], []);
     const said: Record<string, string> = {
-      CreateNetworkAcl: 'what it did is taken back',
-      CreateNetworkAclEntry: 'what it did is taken back',
-      CreateSecurityGroup: 'what it did is taken back',
-      CreateLaunchTemplate: 'what it did is taken back',
-      CreateTags: 'what it did is taken back',
+      CreateNetworkAcl: 'the change was reverted',
+      CreateNetworkAclEntry: 'the change was reverted',
+      CreateSecurityGroup: 'the change was reverted',
+      CreateLaunchTemplate: 'the change was reverted',
+      CreateTags: 'the change was reverted',
       DeleteTags: 'it changed nothing',
       ModifyNetworkInterfaceAttribute: 'it changed nothing',
     };
@@ -94,11 +94,11 @@ describe('a dry run of EC2', () => {
     assert.equal(await ec2.mayWe('DescribeInstances', examples), 'ignored');
     assert.equal(await ec2.mayWe('RevokeSecurityGroupEgress', examples), 'unknown', 'it is about a rule that nobody has');
     for (const [action, what] of Object.entries(said)) {
-      const message = `AWS carried out ${action}, though it was only asked whether that is allowed (DryRun): ${what}; nothing more is asked of this endpoint`;
+      const message = `AWS carried out ${action}, although it was only a dry run (DryRun): ${what}; no more requests are sent to this endpoint`;
       await assert.rejects(ec2.mayWe(action, examples), { name: 'DryRunIgnored', exitCode: 3, message }, action);
     }
     assert.deepEqual(await state(), before);
-    await assert.rejects(ec2.mayWe('StopInstances', examples), /: that can't be taken back; look at \{"InstanceIds":\["i-[0-9a-f]+"\]\}; nothing more/);
+    await assert.rejects(ec2.mayWe('StopInstances', examples), /: that can't be reverted; look at \{"InstanceIds":\["i-[0-9a-f]+"\]\}; no more requests/);
   });
 
   it('is about more targets than EC2 takes in one question', async () => {

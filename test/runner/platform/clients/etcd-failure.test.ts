@@ -17,12 +17,12 @@ describe('why an etcd member did not answer', () => {
     [
       '14 UNAVAILABLE: No connection established. Last error: 401D:error:0A000412:SSL routines:ssl3_read_bytes:ssl/tls alert bad certificate:../deps',
       'refused',
-      'TLS: no agreement with the member',
+      'TLS: the handshake with the member failed',
     ],
     [
       "14 UNAVAILABLE: Last error: Error [ERR_TLS_CERT_ALTNAME_INVALID]: Hostname/IP does not match certificate's altnames: Host: other.test.",
       'refused',
-      'TLS: no agreement with the member',
+      'TLS: the handshake with the member failed',
     ],
     ['GRPCUnavailableError: 14 UNAVAILABLE: etcdserver: leader changed', 'answered', 'etcdserver: leader changed'],
     ['GRPCUnavailableError: 14 UNAVAILABLE: etcdserver: request timed out', 'answered', 'etcdserver: request timed out'],

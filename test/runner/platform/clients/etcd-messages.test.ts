@@ -51,7 +51,7 @@ describe("etcd's messages", () => {
         try {
           return typeof decodeStatus(Buffer.from(bytes)).term === 'number';
         } catch (error) {
-          return error instanceof Error && /^a message of etcd/.test(error.message);
+          return error instanceof Error && /^a message from etcd/.test(error.message);
         }
       }),
     );

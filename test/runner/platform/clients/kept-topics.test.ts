@@ -58,6 +58,6 @@ describe('who keeps the topics of an event log', () => {
 
   it('is an expected error where the brokers do not tell', async () => {
     const refusing = { ...admin([]), listTopics: async () => Promise.reject(new Error('not authorized')) } as unknown as Admin;
-    await assert.rejects(keptTopics(refusing, undefined), { name: 'ExpectedError', message: /Kafka does not tell who keeps its topics: not authorized/ });
+    await assert.rejects(keptTopics(refusing, undefined), { name: 'ExpectedError', message: /Kafka did not report the replicas of its topics: not authorized/ });
   });
 });

@@ -61,17 +61,17 @@ describe('a kubeconfig', () => {
   describe('that cannot be taken is refused by file, line and key', () => {
     const certificate = { 'client-certificate-data': Buffer.from('-----BEGIN CERTIFICATE-----').toString('base64') };
     const users: [name: string, user: object, says: RegExp][] = [
-      ['a password that is a number', { username: 'admin', password: 1234567890 }, /config:\d+: users\[u\]\.user\.password is read as a number, and has to be a text: put it in quotes$/],
+      ['a password that is a number', { username: 'admin', password: 1234567890 }, /config:\d+: users\[u\]\.user\.password is read as a number, but has to be a string: put it in quotes$/],
       ['a token that is a truth value', { token: true }, /users\[u\]\.user\.token is read as a boolean/],
-      ['a certificate without its key', certificate, /users\[u\]\.user\.client-key is missing beside the client certificate/],
+      ['a certificate without its key', certificate, /users\[u\]\.user\.client-key is missing for the client certificate/],
       ['a key that is not there', { ...certificate, 'client-key': 'nowhere.pem' }, /client-key is \/.*\/nowhere\.pem, which can't be read/],
       ['a certificate that is no base64', { 'client-certificate-data': 'no!', 'client-key-data': 'no!' }, /client-certificate-data is not the base64 of a PEM file$/],
       ['a plugin without a command', { exec: { apiVersion: 'client.authentication.k8s.io/v1' } }, /users\[u\]\.user\.exec\.command is missing/],
       ['a plugin of another version', { exec: { command: 'x', apiVersion: 'client.authentication.k8s.io/v9' } }, /exec\.apiVersion is client\.authentication\.k8s\.io\/v9; give/],
       ['a mode of a plugin that is none', { exec: { command: 'x', interactiveMode: 'Perhaps' } }, /interactiveMode is Perhaps; give one of Never, IfAvailable, Always$/],
-      ['a plugin beside a provider', { exec: { command: 'x' }, 'auth-provider': { name: 'oidc' } }, /auth-provider stands beside exec/],
+      ['a plugin beside a provider', { exec: { command: 'x' }, 'auth-provider': { name: 'oidc' } }, /auth-provider is set together with exec/],
       ['a provider that nobody knows', { 'auth-provider': { name: 'acme' } }, /auth-provider\.name acme: is not known; use exec with a credential plugin/],
-      ['groups without a user', { token: 'not-a-token', 'as-groups': ['admins'] }, /as-groups stands without as/],
+      ['groups without a user', { token: 'not-a-token', 'as-groups': ['admins'] }, /as-groups is set without as/],
       ['several groups', { token: 'not-a-token', as: 'jane', 'as-groups': ['a', 'b'] }, /as-groups names several groups/],
     ];
     for (const [name, user, says] of users) it(name, async () => assert.rejects(connectTo(await write(user)), { exitCode: 2, message: says }));
@@ -79,8 +79,8 @@ describe('a kubeconfig', () => {
     const clusters: [name: string, cluster: object, says: RegExp][] = [
       ['a truth value in quotes', { 'insecure-skip-tls-verify': 'true' }, /clusters\[c\]\.cluster\.insecure-skip-tls-verify has to be true or false, without quotes$/],
       ['a server that is none', { server: 'ftp://example.com' }, /clusters\[c\]\.cluster\.server is not an address/],
-      ['a server without TLS that is not said to be meant', { server: 'http://example.com', 'insecure-skip-tls-verify': false }, /server is asked without TLS \(http:\/\/example\.com\)/],
-      ['a proxy that is none', { 'proxy-url': 'ftp://example.com' }, /proxy-url is no proxy that can be used/],
+      ['a server without TLS that is not said to be meant', { server: 'http://example.com', 'insecure-skip-tls-verify': false }, /server does not use TLS \(http:\/\/example\.com\)/],
+      ['a proxy that is none', { 'proxy-url': 'ftp://example.com' }, /proxy-url is not a usable proxy/],
       ['an authority that is not there', { 'certificate-authority': 'ca.crt' }, /certificate-authority is \/.*\/ca\.crt, which can't be read/],
     ];
     for (const [name, cluster, says] of clusters) it(name, async () => assert.rejects(connectTo(await write({}, cluster)), { exitCode: 2, message: says }));
@@ -135,7 +135,7 @@ describe('a kubeconfig', () => {
       assert.equal(kubectl(environment('/a:/b'), 'get', 'pods'), 'KUBECONFIG=/a:/b kubectl --context c get pods');
     });
 
-    it('is refused when none is there', () => assert.rejects(connectTo(['/nowhere/a', '/nowhere/b'].join(delimiter)), /none of the kubeconfigs .* is there/));
+    it('is refused when none is there', () => assert.rejects(connectTo(['/nowhere/a', '/nowhere/b'].join(delimiter)), /none of the kubeconfigs .* exists/));
   });
 
   describe('with a token in a file', () => {
@@ -205,7 +205,7 @@ describe('a kubeconfig', () => {
 
     it('says where to get one that is missing', async () => {
       const connection = await connectTo(await write({ exec: { ...exec, installHint: 'get it from example.com' } }));
-      await assert.rejects(connection.request({ verb: 'list', resource: 'pods', path: '/api/v1/pods' }), /exec plugin \/.*\/bin\/plugin gave no credentials: .*\/bin\/plugin is not there: get it from example\.com/);
+      await assert.rejects(connection.request({ verb: 'list', resource: 'pods', path: '/api/v1/pods' }), /exec plugin \/.*\/bin\/plugin gave no credentials: .*\/bin\/plugin was not found: get it from example\.com/);
       await connection.close();
     });
   });

@@ -45,6 +45,6 @@ describe('the proxy to an API server, by variables', () => {
   }
 
   it('is refused when it is none, without showing what may be a password', () => {
-    assert.throws(() => proxyByVariables(new URL('https://api.example.com'), { HTTPS_PROXY: 'ftp://me:secret@proxy' }), (error: Error) => /variable HTTPS_PROXY names no proxy/.test(error.message) && !error.message.includes('secret'));
+    assert.throws(() => proxyByVariables(new URL('https://api.example.com'), { HTTPS_PROXY: 'ftp://me:secret@proxy' }), (error: Error) => /variable HTTPS_PROXY is not a usable proxy/.test(error.message) && !error.message.includes('secret'));
   });
 });

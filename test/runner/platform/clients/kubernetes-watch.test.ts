@@ -249,7 +249,7 @@ describe('a watch of a Kubernetes collection', () => {
     const watches = watchCluster({ api: async () => api, clock, note: (text) => notes.push(text) });
     const pods = await clock.until(watches.open({ collection: 'pods', namespace: 'shop' }));
     await clock.until(watches.open({ collection: 'nodes' }));
-    assert.deepEqual(notes, ["Kubernetes: its clock is 185s ahead of this machine's; all times of this run are this machine's"]);
+    assert.deepEqual(notes, ["Kubernetes: its clock is 185s ahead of this machine's; all times in this run are by this machine's clock"]);
     const changes: Change<WatchedPod>[] = [];
     pods.onChange((change) => changes.push(change));
     await clock.advance(700);

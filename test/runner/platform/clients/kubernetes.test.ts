@@ -195,8 +195,8 @@ describe('the Kubernetes client', () => {
   for (const [name, body] of notAnswers) {
     it(`does not take ${name} for "there are none"`, async () => {
       answer = () => ({ status: 200, body });
-      await assert.rejects(client.nodes(), { exitCode: 4, message: /list nodes: what http:.* answered is not an answer of the API/ });
-      await assert.rejects(client.clusterUid(), { exitCode: 4, message: /is not an answer of the API/ });
+      await assert.rejects(client.nodes(), { exitCode: 4, message: /list nodes: the response from http:.* is not from the API/ });
+      await assert.rejects(client.clusterUid(), { exitCode: 4, message: /is not from the API/ });
     });
   }
 
@@ -244,7 +244,7 @@ describe('the Kubernetes client', () => {
     { name: 'a pod of another uid', said: failure(409, 'Conflict', 'the UID in the precondition does not match'), says: /does not match \(409\)/, reason: 'Conflict', passing: false },
     { name: 'a disruption budget', said: failure(429, 'TooManyRequests', 'Cannot evict pod as it would violate it.', budget), says: /budget web needs 4 healthy pods and has 4 currently \(429\)/, reason: 'DisruptionBudget', passing: false },
     { name: 'too many calls', said: failure(429, 'TooManyRequests', 'too many requests, please try again later'), says: /429: the API server asks for fewer calls/, reason: 'TooManyRequests', passing: true },
-    { name: 'an etcd without quorum', said: failure(504, 'Timeout', 'Timeout: request did not complete within the allotted timeout'), says: /gave up waiting, as for an etcd without quorum \(504\)/, reason: 'Timeout', passing: true },
+    { name: 'an etcd without quorum', said: failure(504, 'Timeout', 'Timeout: request did not complete within the allotted timeout'), says: /gave up waiting, as happens when etcd has no quorum \(504\)/, reason: 'Timeout', passing: true },
     { name: 'an internal error', said: failure(500, 'InternalError', 'etcdserver: leader changed'), says: /etcdserver: leader changed \(500\)/, reason: 'InternalError', passing: true },
   ];
   for (const { name, said, says, reason, passing } of refusals) {
@@ -260,7 +260,7 @@ describe('the Kubernetes client', () => {
     });
   }
 
-  for (const [byMs, says] of [[-185_500, /log in again\. Mind that its clock is 18[56]s behind this machine's$/], [3_600_500, /log in again\. Mind that its clock is (1h|3599s) ahead of this machine's$/], [0, /log in again$/]] as const) {
+  for (const [byMs, says] of [[-185_500, /log in again\. Note that its clock is 18[56]s behind this machine's$/], [3_600_500, /log in again\. Note that its clock is (1h|3599s) ahead of this machine's$/], [0, /log in again$/]] as const) {
     it(`tells with refused credentials how the clocks differ: by ${byMs} ms`, async () => {
       answer = () => (response) => response.writeHead(401, { date: new Date(Date.now() + byMs).toUTCString() }).end('{}');
       await assert.rejects(client.clusterUid(), says);
@@ -282,7 +282,7 @@ describe('the Kubernetes client', () => {
 
   const wrong: [name: string, context: string, says: RegExp][] = [
     ['a context that is not there', 'prod', /has no context prod; it has lab, other, nowhere: check kubernetes.context/],
-    ['a context that leads nowhere', 'nowhere', /names cluster missing, which is not in it/],
+    ['a context that leads nowhere', 'nowhere', /names cluster missing, which that file does not define/],
   ];
   for (const [name, context, says] of wrong) {
     it(`refuses ${name}`, () => assert.rejects(connectTo(server.kubeconfig, context), says));

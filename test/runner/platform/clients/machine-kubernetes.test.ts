@@ -13,6 +13,6 @@ describe('nodes by pods of firedrill', () => {
       create: () => Promise.reject(new Error(refusal)),
     };
     const way = reachByKubernetes({ image: 'busybox', namespace: 'shop' }, { connect: async () => client as KubernetesClient, clock: realClock });
-    await assert.rejects(way.run({ id: 'node-1', name: 'node-1' }, 'true'), /^MachineUnreachable: node-1 can't be reached by a pod: namespace shop has the Pod Security level restricted, and only a privileged pod gets onto its node; give reach\.kubernetes\.namespace one of the level privileged, or use a fault that needs no pod, such as container-signal$/);
+    await assert.rejects(way.run({ id: 'node-1', name: 'node-1' }, 'true'), /^MachineUnreachable: node-1 can't be reached by a pod: namespace shop has the Pod Security level restricted, but only a privileged pod can access its node; set reach\.kubernetes\.namespace to one with the level privileged, or use a fault that needs no pod, such as container-signal$/);
   });
 });

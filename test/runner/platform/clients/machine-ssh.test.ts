@@ -30,7 +30,7 @@ describe('machines by ssh that do not let us work', () => {
   };
 
   it('tells of a login shell that starts no command', async () => {
-    await assert.rejects(whenSsh('echo "loading your tools" >&2; exec sleep 60', 300), /192\.0\.2\.1 started no command by ssh within 300 ms, and said: loading your tools; this has to end by itself: ssh -l admin 192\.0\.2\.1 true$/);
+    await assert.rejects(whenSsh('echo "loading your tools" >&2; exec sleep 60', 300), /192\.0\.2\.1 did not start a command over ssh within 300 ms, and said: loading your tools; this command must finish by itself: ssh -l admin 192\.0\.2\.1 true$/);
   });
 
   it('tells what to do about an unknown host key', async () => {
@@ -38,7 +38,7 @@ describe('machines by ssh that do not let us work', () => {
   });
 
   it('tells what has to work when nobody lets us in', async () => {
-    await assert.rejects(whenSsh('echo "admin@192.0.2.1: Permission denied (publickey)." >&2; exit 255'), /this has to work without a question: ssh -l admin 192\.0\.2\.1$/);
+    await assert.rejects(whenSsh('echo "admin@192.0.2.1: Permission denied (publickey)." >&2; exit 255'), /this must work without a prompt: ssh -l admin 192\.0\.2\.1$/);
   });
 
   it('keeps the connection that took the place of one which was given up, also when that ends late', async () => {

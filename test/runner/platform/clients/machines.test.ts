@@ -9,7 +9,7 @@ describe('what a machine says of a change', () => {
   });
 
   it('is unknown where nothing comes back, or something else', async () => {
-    await assert.rejects(saying(''), new Error("whether it took effect on web-a can't be told: the script that looks said nothing; look whether what a command prints there comes back"));
-    await assert.rejects(saying('Welcome!'), /said “Welcome!”$/);
+    await assert.rejects(saying(''), new Error("cannot tell whether it took effect on web-a: the check printed nothing; make sure that the output of commands there gets back to firedrill"));
+    await assert.rejects(saying('Welcome!'), /printed “Welcome!”$/);
   });
 });

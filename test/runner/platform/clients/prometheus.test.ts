@@ -35,8 +35,8 @@ describe('a client of Prometheus', () => {
   });
 
   it('says what to do where Prometheus wants a token, or does not take ours, and never shows it', async () => {
-    await assert.rejects(asked(), new QueryRefused('Prometheus answers 401 to us; give prometheus.token in the environment file'));
+    await assert.rejects(asked(), new QueryRefused('Prometheus answers 401; give prometheus.token in the environment file'));
     assert.equal(server.requests.at(-1)!.headers.authorization, undefined);
-    await assert.rejects(asked('wrong'), new QueryRefused('Prometheus answers 403 to us; check prometheus.token in the environment file'));
+    await assert.rejects(asked('wrong'), new QueryRefused('Prometheus answers 403; check prometheus.token in the environment file'));
   });
 });

@@ -48,11 +48,11 @@ describe('a connection that fails because of TLS says why, and when a certificat
 
   const cases: [what: string, server: string, ca: string, says: string][] = [
     ['a certificate that has expired', 'expired', 'expired', `the certificate of the (member|API server) expired at ${time}: renew it`],
-    ['one that is not valid yet', 'early', 'early', `the certificate of the .* is valid only from ${time} on: look at the clocks`],
+    ['one that is not valid yet', 'early', 'early', `the certificate of the .* is valid only from ${time}: check the clocks`],
     ['one of another name', 'elsewhere', 'elsewhere', 'the certificate of the .* is for other names: elsewhere\\.test'],
     ['one by an authority that has expired', 'authority', 'authority', `comes from the authority authority \\d+, whose own certificate expired at ${time}`],
     ['one by another authority', 'good', 'expired', 'the certificate of the .* is signed by authority \\d+, which is not in '],
-    ['a server without TLS', 'none', 'good', 'the .* speaks without TLS: give an http address'],
+    ['a server without TLS', 'none', 'good', 'the .* does not use TLS: give an http address'],
   ];
   for (const [what, server, ca, says] of cases) {
     it(what, async () => {
@@ -63,7 +63,7 @@ describe('a connection that fails because of TLS says why, and when a certificat
       const environment = environmentSchema.parse({ name: 'x', etcd: { endpoints: [`https://${address}`], clusterId: 'cafe', tls: { ca: join(folder, ca, 'ca.pem') } }, kubernetes: { kubeconfig, context: 'c' } });
       const world = connect(environment, { version: '0', clock, mask: createMask() });
       try {
-        await assert.rejects((await world.etcd()).warm(20_000), new RegExp(`^ExpectedError: etcd can't be asked at ${address}: TLS: .*${says}`));
+        await assert.rejects((await world.etcd()).warm(20_000), new RegExp(`^ExpectedError: etcd can't be reached at ${address}: TLS: .*${says}`));
         await assert.rejects((await world.kubernetes()).nodes(), new RegExp(`^KubernetesFailure: Kubernetes: https://${address}: TLS: .*${says}`));
       } finally {
         await world.close();
