@@ -46,7 +46,7 @@ describe('a command of this machine', () => {
   });
 
   it('that takes too long is ended, and one that cannot be started says why', async () => {
-    await assert.rejects(client().run({ ...sh('echo so far; sleep 30'), timeoutMs: 300 }), /sleep 30' sh did not finish within 300 ms, and was stopped; it said: so far/);
+    await assert.rejects(client().run({ ...sh('echo so far; sleep 30'), timeoutMs: 2_000 }), /sleep 30' sh did not finish within 2 s, and was stopped; it said: so far/);
     await assert.rejects(client().run({ ...sh('true'), folder: join(folder, 'nowhere') }), /can't be started in .*nowhere/);
     assert.equal(await client().missing({ words: ['sh'], folder }), undefined);
     assert.equal(await client().missing({ words: ['no-such-program'], folder }), 'there is no program no-such-program in PATH');
