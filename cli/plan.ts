@@ -66,7 +66,8 @@ export async function planCommand(name: string, options: PlanOptions): Promise<n
   const warnings = [...(prepared.warnings ?? []), ...(lock.busy === undefined ? [] : [`it can't be run right now: ${lock.busy}`])];
   const approval = await approvalState({ scenario, environment, planHash: hash, drill: { drill: name, set }, platform: platformWords(options), allowProtected, out: options.out });
   const powers = powersFor(scenario, kinds, environment);
-  const approvalLine = approval.by === undefined ? `a second person has to approve it: ${approval.command}` : `approved by ${approval.by}`;
+  const needed = approvalRule(environment)?.needsTwo ? `${approval.lacks.join('; ')}. You may be one of the two; each types` : 'a second person has to approve it';
+  const approvalLine = approval.by === undefined ? `${needed}: ${approval.command}` : `approved by ${approval.by}`;
   const next = `plan           ${hash}: to run this and nothing else, add --plan ${hash}\n${approvalRule(environment) ? visibleLines(`approval       ${approvalLine}\n`) : ''}`;
   process.stdout.write(
     options.json

@@ -44,20 +44,23 @@ export function approvalText({ approves, drill, environment, by, at }: ApprovalW
   return `${title}\n${Object.entries({ approves, drill, environment, by, at }).map(([key, value]) => `${key}: ${value}\n`).join('')}`;
 }
 
-/** @throws ExpectedError when the file can't be read, or is not an approval */
-export async function readApproval(path: string): Promise<ApprovalFile> {
+/**
+ * The approvals in a file: one, or several in a row.
+ *
+ * @throws ExpectedError when the file can't be read, or has anything else in it
+ */
+export async function readApprovals(path: string): Promise<ApprovalFile[]> {
   try {
-    return parseApproval(await readText(path, mostBytes), path);
+    // Mail and some editors change line endings.
+    const whole = (await readText(path, mostBytes)).replaceAll('\r\n', '\n');
+    return whole.split(new RegExp(`^(?=${title}$)`, 'm')).map((one) => parseApproval(one, path));
   } catch (error) {
     if (error instanceof FileRefused) throw new ExpectedError(`the approval ${path} ${error.message}`, undefined, { cause: error });
     throw error;
   }
 }
 
-/** @throws ExpectedError */
-export function parseApproval(sent: string, path: string): ApprovalFile {
-  // Mail and some editors change line endings.
-  const whole = sent.replaceAll('\r\n', '\n');
+function parseApproval(whole: string, path: string): ApprovalFile {
   const begins = whole.indexOf(signatureBegins);
   const text = begins < 0 ? whole : whole.slice(0, begins);
   const [first, ...lines] = text.trimEnd().split('\n');

@@ -45,7 +45,7 @@ export async function approvalState({ scenario, environment, planHash, drill, pl
   try {
     const approval = await givenApproval({ plan: planHash, out }, environment, scenario);
     const lacks = whyNotApproved({ scenario, environment, planHash, approval, nowMs: realClock.wall() });
-    return { ...how, lacks, ...(approval && lacks.length === 0 ? { by: approval.by } : {}) };
+    return { ...how, lacks, ...(approval && lacks.length === 0 ? { by: [approval.by, ...(approval.cosigner ? [approval.cosigner.by] : [])].join(' and ') } : {}) };
   } catch (error) {
     if (error instanceof ExpectedError) return { ...how, lacks: [error.message] };
     throw error;

@@ -1,3 +1,4 @@
+import { lstatSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { exitCodes, ExpectedError, messageOf, privateFolder, randomSeed, realClock, Refused, signWithSsh, writeNamedFile } from '../../runner/core/index.ts';
@@ -14,8 +15,8 @@ import { shellWords } from '../shell-words.ts';
 import { terminalColumns } from '../terminal-columns.ts';
 import { visibleLines } from '../visible-lines.ts';
 import { userAtHost } from '../who-runs.ts';
-import { approvalPath, approvalText } from './approval-file.ts';
-import { approvalNamespace } from './ssh-signature.ts';
+import { approvalPath, approvalText, readApprovals } from './approval-file.ts';
+import { approvalNamespace, signerOf } from './ssh-signature.ts';
 
 /** Long enough to type a passphrase. */
 const passphraseMs = 120_000;
@@ -71,12 +72,34 @@ export async function approveCommand(what: string, ofPlan: string | undefined, o
   const text = approvalText({ approves: `${kind} ${hash}`, drill: scenario.name, environment: environment.name, by, at: new Date(realClock.wall()).toISOString() });
   const signature = options.key === undefined ? '' : await signWithSsh(text, options.key, { namespace: await approvalNamespace(environment), asks: true, deadlineMs: passphraseMs });
   const file = options.out ?? approvalPath(hash, environment, runsFolder);
-  await write(file, text + signature);
+  const needsTwo = approvalRule(environment)?.needsTwo === true;
+  const others = needsTwo ? await ofOtherSigners(file, { hash, text, signature }, environment) : [];
+  await write(file, [...others, text + signature].join(''));
   const how = options.key === undefined ? 'not signed' : `signed with ${options.key}`;
   const isShared = options.out === undefined && approvalRule(environment)?.folder !== undefined;
   const add = [...(ofPlan === undefined ? [] : ['--plan', hash]), ...(isShared ? [] : ['--approval', file])];
-  process.stdout.write(visibleLines(`approved by ${by}, ${how}; written to ${file}\n${add.length === 0 ? 'firedrill run will find it there' : `to run it, someone else must add: ${shellWords(add)}`}\n`));
+  const second = needsTwo && others.length === 0 ? `environment ${environment.name} requires two signers: a second person types the same command with their own key, which adds their signature to that file\n` : '';
+  const next = add.length === 0 ? 'firedrill run will find it there' : `to run it, ${needsTwo ? 'add' : 'someone else must add'}: ${shellWords(add)}`;
+  process.stdout.write(visibleLines(`approved by ${by}, ${how}; written to ${file}\n${second}${next}\n`));
   return exitCodes.held;
+}
+
+/**
+ * What other allowed signers have already put into the file for the same plan or drill, as text.
+ *
+ * @throws ExpectedError when the new signature would not count, or the file is something else
+ */
+export async function ofOtherSigners(file: string, own: { readonly hash: string; readonly text: string; readonly signature: string }, environment: Environment): Promise<string[]> {
+  const { name, doubt } = await signerOf(own.text, own.signature, environment);
+  if (doubt !== undefined) throw new ExpectedError(`this approval would not count: ${doubt}`);
+  const existing = lstatSync(file, { throwIfNoEntry: false });
+  const kept: string[] = [];
+  for (const { hash, text, signature } of existing?.isFile() && existing.size > 0 ? await readApprovals(file) : []) {
+    if (hash !== own.hash || signature === undefined) continue;
+    const signer = await signerOf(text, signature, environment);
+    if (signer.name !== undefined && signer.name !== name) kept.push(`${text}${signature.trimEnd()}\n`);
+  }
+  return kept;
 }
 
 /** @throws ExpectedError when the environment would not take such an approval */

@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
 import { ExpectedError } from '../../runner/core/index.ts';
 import { approvalRule, type Environment } from '../../runner/environment/index.ts';
-import { drillFingerprint, seedOf, type GivenApproval } from '../../runner/planning/index.ts';
+import { drillFingerprint, isSameSigner, seedOf, type GivenApproval } from '../../runner/planning/index.ts';
 import type { Scenario } from '../../scenarios/schema.ts';
 import { userAtHost } from '../who-runs.ts';
-import { approvalPath, readApproval } from './approval-file.ts';
-import { ownKeys, signerOf, type Signer } from './ssh-signature.ts';
+import { approvalPath, readApprovals, type ApprovalFile } from './approval-file.ts';
+import { keyThatSigns, ownKeys, signerOf, type Signer } from './ssh-signature.ts';
 
 export interface ApprovalOptions {
   /** The plan's hash. */
@@ -28,13 +28,33 @@ export async function givenApproval({ plan, approval: named, out }: ApprovalOpti
   const usual = [...(plan === undefined ? [] : [plan]), drillFingerprint(scenario, environment)].map((hash) => approvalPath(hash, environment, out));
   const path = named ?? (rule && usual.find((file) => existsSync(file)));
   if (path === undefined) return undefined;
-  const { by, at, hash, text, signature } = await readApproval(path);
-  if (plan === undefined && seedOf(hash) !== undefined) throw new ExpectedError(`${path} approves one plan; add --plan ${hash}`);
-  const signer: Signer = signature === undefined ? {} : await signerOf(text, signature, environment);
-  const { key, name, doubt } = signer;
-  const own = key !== undefined && (await ownKeys(environment, process.env)).has(key) ? `the key that approved it, ${key}, is one of yours, or signs this environment's journals` : by === userAtHost(environment) ? `${by} has approved it` : undefined;
-  return {
-    by: name ?? by, at, hash, verified: name !== undefined && doubt === undefined,
-    ...(key === undefined ? {} : { key }), ...(doubt === undefined ? {} : { doubt }), ...(own === undefined ? {} : { own }),
-  };
+  const written = await readApprovals(path);
+  const ofPlan = written.find(({ hash }) => seedOf(hash) !== undefined);
+  if (plan === undefined && ofPlan) throw new ExpectedError(`${path} approves one plan; add --plan ${ofPlan.hash}`);
+  const checked: GivenApproval[] = [];
+  for (const one of written) checked.push(await check(one, environment));
+
+  const isSigned = checked.some(({ key }) => key !== undefined);
+  const keys = isSigned ? await ownKeys(process.env) : new Set<string>();
+  const journalKey = isSigned && environment.signingKey !== undefined ? await keyThatSigns(environment.signingKey) : undefined;
+  const ofPeople = checked.map((one) => (journalKey !== undefined && one.key === journalKey ? { ...one, own: `the key that approved it, ${journalKey}, signs this environment's journals` } : one));
+  const ofOthers = ofPeople.map((one, index): GivenApproval => {
+    if (one.key !== undefined && keys.has(one.key)) return { own: `the key that approved it, ${one.key}, is one of yours`, ...one };
+    // Two signers are told apart by their keys, even on a shared account.
+    return !rule?.needsTwo && written[index]!.by === userAtHost(environment) ? { own: `${written[index]!.by} has approved it`, ...one } : one;
+  });
+  const first = best(ofOthers)!;
+  const cosigner = rule?.needsTwo ? best(ofPeople.filter((one) => !isSameSigner(one, first))) : undefined;
+  return { ...first, ...(cosigner && { cosigner }) };
+}
+
+async function check({ by, at, hash, text, signature }: ApprovalFile, environment: Environment): Promise<GivenApproval> {
+  const { key, name, doubt }: Signer = signature === undefined ? {} : await signerOf(text, signature, environment);
+  return { by: name ?? by, at, hash, verified: name !== undefined && doubt === undefined, ...(key === undefined ? {} : { key }), ...(doubt === undefined ? {} : { doubt }) };
+}
+
+/** The one most likely to count: verified, not the runner's own, and the newest. */
+function best(approvals: readonly GivenApproval[]): GivenApproval | undefined {
+  const rank = ({ verified, own }: GivenApproval): number => (verified ? 0 : 2) + (own === undefined ? 0 : 1);
+  return approvals.toSorted((a, b) => rank(a) - rank(b) || Date.parse(b.at) - Date.parse(a.at))[0];
 }

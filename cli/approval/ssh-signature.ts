@@ -65,20 +65,19 @@ async function withFile<T>(signature: string, use: (file: string) => Promise<T>)
   }
 }
 
-/**
- * The fingerprints of the keys that the current user can sign with, as far as we can tell: those in the agent and in `~/.ssh`,
- * and the one that signs the environment's journals.
- *
- * @throws ExpectedError when that key can't sign
- */
-export async function ownKeys({ signingKey }: Environment, variables: NodeJS.ProcessEnv): Promise<ReadonlySet<string>> {
+/** The fingerprints of the keys that whoever runs this is known to have: those in the agent and in `~/.ssh`. */
+export async function ownKeys(variables: NodeJS.ProcessEnv): Promise<ReadonlySet<string>> {
   const inAgent = variables['SSH_AUTH_SOCK'] ? await agentKeys() : '';
   const keys = [inAgent, ...(await keyFilesIn(join(homedir(), '.ssh')))].flatMap(publicKeysIn);
-  return new Set([...keys.map(fingerprintOf), ...(signingKey === undefined ? [] : [await keyThatSigns(signingKey)])]);
+  return new Set(keys.map(fingerprintOf));
 }
 
-/** Found by signing: the public key file next to a key may belong to another key. */
-async function keyThatSigns(key: string): Promise<string> {
+/**
+ * The fingerprint of a key, found by signing with it: the `.pub` file beside it may belong to another key.
+ *
+ * @throws ExpectedError when it can't sign
+ */
+export async function keyThatSigns(key: string): Promise<string> {
   const text = 'whose key is this?';
   return withFile(await signWithSsh(text, key), async (file) => (await checkSshSignature(text, file)).key!);
 }

@@ -14,7 +14,7 @@ export function ranBy({ by }: Pick<TestedRun, 'by'>): string {
 /** Who approved it, and whether that is proven. */
 export function approvedBy({ approval, planHash }: Pick<TestedRun, 'approval' | 'planHash'>): string {
   if (approval === null) return 'no approval recorded';
-  return `${approval.by}, ${approval.at.slice(0, 16).replace('T', ' ')} UTC, ${approval.verified ? 'signed' : 'not signed'}${approval.hash === planHash ? '' : ', all plans of the drill'}`;
+  return `${approval.by}${approval.cosigner ? ` and ${approval.cosigner.by}` : ''}, ${approval.at.slice(0, 16).replace('T', ' ')} UTC, ${approval.verified ? 'signed' : 'not signed'}${approval.hash === planHash ? '' : ', all plans of the drill'}`;
 }
 
 /** The file of the drill, and whether it was as committed. */
@@ -28,7 +28,7 @@ export function drillFileOf({ drillFile }: Pick<TestedRun, 'drillFile'>): string
 export function recordOf({ record: { changes, proof, signature } }: Pick<TestedRun, 'record'>): string {
   if (changes.length > 0) return `CHANGED: ${changes.join('; ')}`;
   switch (proof) {
-    case 'signature': return `signed by ${signature?.signer ?? signature?.key ?? 'a key'}`;
+    case 'signature': return `signed by ${signature?.signer ?? signature?.key ?? 'a key'}${signature?.expired ? ', whose key has since expired' : ''}`;
     case 'hashes': return 'its hashes fit; not signed';
     case 'none': return 'no hashes, not signed';
   }
@@ -49,6 +49,7 @@ export function caveats({ runs, days, findings }: Evidence): string[] {
     ...told(count(({ record }) => record.changes.length > 0), 'have a record that was changed after it was written: they address no finding'),
     ...(changedDays > 0 ? [`${changedDays} of ${days.length} game days have a record that was changed after it was written`] : []),
     ...told(count(({ record }) => record.changes.length === 0 && record.proof !== 'signature'), 'are not signed: whoever could write to their folders could change them unseen'),
+    ...told(count(({ record }) => record.signature?.expired === true), 'are signed with a key that has since expired: whoever still has it could have backdated them'),
     ...told(count(({ by }) => by === null), "don't say who ran them"),
     ...told(count(({ approval }) => approval === null), 'have no recorded approval'),
     ...told(count(({ verdict }) => verdict === 'inconclusive'), 'gave no answer'),

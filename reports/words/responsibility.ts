@@ -29,7 +29,7 @@ function origin({ path, sha256, commit, changed }: NonNullable<JudgedRun['run'][
   return `${path}, ${from}, SHA-256 ${sha256}`;
 }
 
-function approvedBy({ by, at, hash, key, verified }: NonNullable<JudgedRun['run']['approval']>, planHash: string | undefined): string {
+function approvedBy({ by, at, hash, key, verified, cosigner }: NonNullable<JudgedRun['run']['approval']>, planHash: string | undefined): string {
   const signed = key === undefined ? 'not signed' : verified ? `signature verified, key ${key}` : `signed with key ${key}, which was not checked`;
-  return `${by}, ${utcOf(at)}, ${signed}${hash === planHash ? '' : `; not this plan, but the drill: ${hash}`}`;
+  return `${by}, ${utcOf(at)}, ${signed}${cosigner ? `; and by ${cosigner.by}, ${utcOf(cosigner.at)}, signature verified` : ''}${hash === planHash ? '' : `; not this plan, but the drill: ${hash}`}`;
 }

@@ -285,8 +285,8 @@ function recordStart({ journal, scenario, source, world, seed, id, versions, com
 }
 
 /** What was found out about it besides has let it pass. */
-function recorded({ by, at, hash, key, verified }: Approval): Approval {
-  return { by, at, hash, ...(key === undefined ? {} : { key }), verified };
+function recorded({ by, at, hash, key, verified, cosigner }: Approval): Approval {
+  return { by, at, hash, ...(key === undefined ? {} : { key }), verified, ...(cosigner && { cosigner: { by: cosigner.by, at: cosigner.at, key: cosigner.key } }) };
 }
 
 function recordCalls({ journal, world }: RunInput): void {

@@ -27,6 +27,7 @@ export const approvalSchema = z
     hash: text.describe('What was approved: the hash of the plan, or of the drill, whatever it selects'),
     key: text.optional().describe('The fingerprint of the key that signed it'),
     verified: z.boolean().describe('Whether it was signed with a key that the environment allows'),
+    cosigner: z.object({ by: text, at: text.describe('UTC'), key: text.optional() }).optional().describe('The other verified signer, where the environment requires two'),
   })
   .describe("A second person's approval of the plan, or of the drill");
 

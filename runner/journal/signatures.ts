@@ -15,6 +15,8 @@ export interface JournalSignature {
   readonly key: string | null;
   /** Who that is by the file of allowed signers. */
   readonly signer: string | null;
+  /** The file allows the key at the time that the journal gives, but not now. */
+  readonly expired?: true;
 }
 
 /**
@@ -76,7 +78,8 @@ export async function checkSignatures(folder: string, { signers, atMs }: { reado
     const { lines: there, bytes } = await extentOf(path, lines);
     const whole = there === lines;
     const { key, signer } = whole ? await checkSshSignature(firstBytes(path, bytes), join(dirname(path), file), { signers, atMs }) : { key: null, signer: null };
-    checked.push({ file, lines, key, signer });
+    const isExpired = signer !== null && atMs !== undefined && (await checkSshSignature(firstBytes(path, bytes), join(dirname(path), file), { signers })).signer === null;
+    checked.push({ file, lines, key, signer, ...(isExpired && { expired: true }) });
   }
   return checked;
 }

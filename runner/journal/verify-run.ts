@@ -65,6 +65,7 @@ function notesOn({ lines, hashedFrom, torn, ended, files }: JournalCheck, signat
     ...(hashedFrom !== null && hashedFrom > 1 ? [`its first ${hashedFrom - 1} lines have no hashes of their own: an early version of firedrill wrote them, or they are copies`] : []),
     ...(unhashed.length > 0 ? [`it has no hash of ${unhashed.join(', ')}`] : []),
     ...(signature || hashedFrom === null ? [] : ['it is not signed: whoever can write to its folder can change it and make new hashes, or cut off its end']),
+    ...(signature?.expired ? [`${signers} no longer allows its key, and only the journal's own timestamps say that it was signed in time; if that key may have leaked, remove it from the file`] : []),
     ...(signature && signers === undefined ? ['whose key that is was not checked: name the file of allowed signers with --signers'] : []),
     ...(signature && signers === undefined && signature.lines < lines ? [afterSignature(signature, lines)] : []),
   ];

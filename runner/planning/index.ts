@@ -1,5 +1,5 @@
 /** What a drill would hit, and whether it may: plan, guard, permissions, limits and hours. Touches nothing. */
-export { whyNotApproved, type GivenApproval } from './approval.ts';
+export { isSameSigner, whyNotApproved, type GivenApproval } from './approval.ts';
 export { askedServices } from './asked-services.ts';
 export { outsideHours, type Calendar } from './calendar.ts';
 export { examine, notGranted, type InstancesFor } from './doctor.ts';

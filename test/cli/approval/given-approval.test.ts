@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { approvalText } from '../../../cli/approval/approval-file.ts';
+import { ofOtherSigners } from '../../../cli/approval/command.ts';
 import { givenApproval } from '../../../cli/approval/given-approval.ts';
 import { signWithSsh } from '../../../runner/core/ssh-signature.ts';
 import { userAtHost, userMarker, whoRuns } from '../../../cli/who-runs.ts';
@@ -153,6 +154,61 @@ describe('an approval that a run is given', () => {
       assert.match(await said(signature, own), /an approver's line there has namespaces="firedrill-approval"$/);
       allowSigners(signers, `second@example.com namespaces="${namespace}" ${second.publicKey}`);
       assert.equal(await said(signature, own), '');
+    });
+  });
+
+  describe('in a protected environment with signers', () => {
+    const namespace = 'firedrill-approval';
+    let keys: Record<'first' | 'spare' | 'second' | 'journals' | 'stranger', SshKey>;
+    beforeEach(() => {
+      const elsewhere = (name: string): SshKey => makeKey(join(folder, 'elsewhere'), name);
+      keys = { first: makeKey(join(folder, 'home/.ssh'), 'id_ed25519'), spare: elsewhere('spare'), second, journals: elsewhere('journals'), stranger: elsewhere('stranger') };
+      const names = { first: 'first', spare: 'second', second: 'second', journals: 'drills' };
+      allowSigners(signers, ...Object.entries(names).map(([key, name]) => `${name}@example.com namespaces="${namespace}" ${keys[key as keyof typeof names].publicKey}`));
+    });
+    const guarded = (rule: object = {}): Environment => sampleEnvironment({ protected: true, signingKey: keys.journals.file, requireApproval: { signers, ...rule } });
+    const by = async (name: keyof typeof keys, said: object = {}): Promise<string> => {
+      const text = approvalText({ ...words, ...said });
+      return text + (await signWithSsh(text, keys[name].file, { namespace }));
+    };
+    const said = async (texts: readonly (string | Promise<string>)[], environment = guarded()): Promise<string> => {
+      const approval = await givenApproval({ plan, approval: write((await Promise.all(texts)).join('')), out: folder }, environment, scenario);
+      return whyNotApproved({ scenario, environment, planHash: plan, approval, nowMs: Date.parse(at) + hourMs }).join('\n');
+    };
+
+    it("doesn't let an approver run their own plan from a machine without their key, and names the line that would", async () => {
+      assert.match(await said([by('second')]), /^only second@example\.com has signed plan \S+, and environment staging requires two signers.*set requireApproval\.signatures: 1\)$/);
+      assert.equal(await said([by('second')], guarded({ signatures: 1 })), '');
+    });
+
+    it('takes two signers, of whom the runner may be one, and records both', async () => {
+      assert.match(await said([by('first')]), /^only first@example\.com has signed/);
+      assert.equal(await said([by('first', { by: userAtHost() }), by('stranger'), by('second', { by: userAtHost() })]), '');
+      const approval = await givenApproval({ plan, approval: join(folder, 'given.approval'), out: folder }, guarded(), scenario);
+      assert.deepEqual([approval?.by, approval?.cosigner?.by], ['second@example.com', 'first@example.com']);
+    });
+
+    const others: [what: string, text: () => string | Promise<string>, says: RegExp][] = [
+      ['the same key again', () => by('second', { by: 'other@ops-3' }), /^only second@example\.com has signed/],
+      ['another key of the same person', () => by('spare'), /^only second@example\.com has signed/],
+      ['the key that signs journals', () => by('journals'), /signs this environment's journals/],
+      ["a key that isn't listed", () => by('stranger'), /can't be trusted/],
+      ['an unsigned approval', () => approvalText(words), /is not signed/],
+      ['a signature of another plan', () => by('first', { approves: 'plan 8-0123456789abcdef' }), /is for 8-0123456789abcdef/],
+      ['an expired approval', () => by('first', { at: '2026-11-01T09:00:00.000Z' }), /holds for 24 h/],
+    ];
+    for (const [what, text, says] of others) it(`doesn't count as the other signer: ${what}`, async () => assert.match(await said([by('second'), text()]), says));
+
+    it("keeps the other signer's approval when one is added, and replaces one's own", async () => {
+      const [kept, text] = [await by('first'), approvalText(words)];
+      const file = write(kept + (await by('spare')) + (await by('stranger')));
+      const adding = async (key: SshKey): Promise<string[]> => ofOtherSigners(file, { hash: plan, text, signature: await signWithSsh(text, key.file, { namespace }) }, guarded());
+      assert.deepEqual(await adding(second), [kept]);
+      await assert.rejects(adding(keys.stranger), /this approval would not count/);
+    });
+
+    it("can't be asked for without a list of signers", () => {
+      assert.throws(() => sampleEnvironment({ requireApproval: { signatures: 2 } }), /needs requireApproval\.signers/);
     });
   });
 

@@ -57,7 +57,7 @@ describe('an environment file', () => {
   });
 
   const wrong: [name: string, text: string, says: RegExp][] = [
-    ['an approval that is neither demanded nor not', `${good}requireApproval: maybe\n`, /requireApproval .*give true, or a map with signers, validHours, drillDays and folder/],
+    ['an approval that is neither demanded nor not', `${good}requireApproval: maybe\n`, /requireApproval .*give true, or a map with signers, signatures, validHours, drillDays and folder/],
     ['an unknown key', good.replace('protected', 'x').concat('protcted: true\n'), /^staging\.yaml:7:1 protcted is not known here; .*protected/],
     ['a number for an account', good.replace("'123456789012'", '123456789012'), /^staging\.yaml:2:\d+ aws\.accountId is 123456789012; give a string: put it in quotes/],
     ['a short account', good.replace('123456789012', '1234'), /aws\.accountId is "1234"; give the twelve digits/],

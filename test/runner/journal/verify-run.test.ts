@@ -132,6 +132,18 @@ describe('a run that is verified', () => {
       assert.match((await verifyRun(folder)).notes.join(), /whose key that is was not checked/);
     });
 
+    it('says so when only its own timestamps put it within the life of its key', async () => {
+      rmSync(path);
+      const backdated = await openJournal({ folder, clock: { ...realClock, wall: () => Date.parse('2019-06-01T00:00:00Z') }, mask: createMask() });
+      backdated.append('run.started', { run: 'old', version: 1 });
+      await backdated.close();
+      await signJournal(folder, join(keys, 'ours'));
+      writeFileSync(join(keys, 'retired'), `drills@example.com valid-before="20200101" ${readFileSync(join(keys, 'ours.pub'), 'utf8')}`);
+      const { signature, notes } = await verifyRun(folder, join(keys, 'retired'));
+      assert.deepEqual([signature?.signer, signature?.expired], ['drills@example.com', true]);
+      assert.match(notes.join(), /retired no longer allows its key, and only the journal's own timestamps say/);
+    });
+
     it('is found out when its end was cut off, or all hashes were made anew', async () => {
       await signJournal(folder, join(keys, 'ours'));
       const before = readFileSync(path);
