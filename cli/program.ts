@@ -165,7 +165,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     });
 
   inheriting(program, 'trust [file]')
-    .description(`agree to the programs that an environment file runs, so that it needs no --env; by default ${usualEnvironmentFile}`)
+    .description(`agree to the programs that an environment file runs and the secrets it sends, so that it needs no --env; by default ${usualEnvironmentFile}`)
     .option('--revoke', 'revoke everything you have agreed to for this file')
     .option('--yes', 'do not ask')
     .action(async (file: string | undefined, options) => {

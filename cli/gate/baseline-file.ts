@@ -16,21 +16,7 @@ import { fileOn } from './git.ts';
 export async function readBaseline(source: string, path: string): Promise<{ baseline: Baseline; source: string }> {
   if (source !== 'main') return { baseline: readBaselineAt(source), source };
   const name = `${path} on branch main`;
-  return { baseline: parseBaseline(await fileOnMain(path), name), source: name };
-}
-
-/** CI systems check out one branch only: main only exists as a remote branch there. */
-async function fileOnMain(path: string): Promise<string> {
-  try {
-    return await fileOn('main', path);
-  } catch (error) {
-    try {
-      return await fileOn('origin/main', path);
-    } catch (second) {
-      if (!(second instanceof ExpectedError)) throw second;
-      throw error;
-    }
-  }
+  return { baseline: parseBaseline(await fileOn('main', path), name), source: name };
 }
 
 /** @param path a file, or a folder with a file for each drill */

@@ -43,17 +43,29 @@ export async function repositoryTop(folder: string): Promise<string | undefined>
  */
 export async function changedPaths(range: string): Promise<string[]> {
   if (!/^[^\s-]\S*$/.test(range)) throw new ExpectedError(`--changed is "${range}"; give a git range, such as origin/main...HEAD`);
-  const listed = await git('.', `--changed ${range}`, ['diff', '--name-only', '--no-renames', '-z', range, '--']);
+  const what = `--changed ${range}`;
+  for (const name of range.split(/\.{2,3}/).map((end) => end.replace(/[~^].*/, ''))) {
+    const [tag, ...branches] = await Promise.all(['tags', 'heads', 'remotes'].map((kind) => commitAt('.', what, `refs/${kind}/${name}`)));
+    if (tag !== undefined && branches.some(Boolean)) throw new ExpectedError(`${what}: ${name} is both a branch and a tag; delete the tag, or give the full name, which begins with refs/`);
+  }
+  const listed = await git('.', what, ['diff', '--name-only', '--no-renames', '-z', range, '--']);
   return listed.split('\0').filter((path) => path !== '');
 }
 
-/** A file as it is on a branch. @throws ExpectedError when it isn't there */
+/**
+ * A file as it is on a branch: that of `origin`, or the local one where that wasn't fetched.
+ *
+ * @throws ExpectedError when it isn't there
+ */
 export async function fileOn(branch: string, path: string): Promise<string> {
-  return git(dirname(path), `${path} on branch ${branch}`, ['show', `${branch}:./${basename(path)}`]);
+  const [folder, what] = [dirname(path), `${path} on branch ${branch}`];
+  const commit = (await commitAt(folder, what, `refs/remotes/origin/${branch}`)) ?? (await commitAt(folder, what, `refs/heads/${branch}`));
+  if (commit === undefined) throw new ExpectedError(`${what}: this repository has no such branch; fetch it: ${fetchCommand(branch)}`);
+  return git(folder, what, ['show', `${commit}:./${basename(path)}`]);
 }
 
 /**
- * The newest commit of a branch, as `origin` has it: a pull request may have been checked out under any name, and a tag may have any.
+ * The newest commit of a branch, as `origin` has it: a pull request may have been checked out under any name.
  * Only a repository without that remote uses its own branch.
  *
  * @throws ExpectedError when it wasn't fetched
@@ -62,10 +74,19 @@ export async function commitOfBranch(branch: string): Promise<string> {
   const what = `branch ${branch}`;
   const hasOrigin = (await git('.', what, ['remote'])).split('\n').includes('origin');
   const name = `refs/${hasOrigin ? 'remotes/origin' : 'heads'}/${branch}`;
-  const listed = await git('.', what, ['for-each-ref', '--format=%(refname) %(objectname)', name]);
-  const commit = listed.split('\n').find((line) => line.startsWith(`${name} `))?.slice(name.length + 1);
+  const commit = await commitAt('.', what, name);
   if (commit !== undefined) return commit;
-  throw new ExpectedError(`this repository has no ${name}; give --env-from the name of your protected branch${hasOrigin ? `, or fetch this one: ${shellWords(['git', 'fetch', 'origin', `+refs/heads/${branch}:${name}`])}` : ''}`);
+  throw new ExpectedError(`this repository has no ${name}; give --env-from the name of your protected branch${hasOrigin ? `, or fetch this one: ${fetchCommand(branch)}` : ''}`);
+}
+
+/** Of exactly this ref. Elsewhere git prefers a tag of the same name, which anybody who may push can create. */
+async function commitAt(folder: string, what: string, ref: string): Promise<string | undefined> {
+  const listed = await git(folder, what, ['for-each-ref', '--format=%(refname) %(objectname)', ref]);
+  return listed.split('\n').find((line) => line.startsWith(`${ref} `))?.slice(ref.length + 1);
+}
+
+function fetchCommand(branch: string): string {
+  return shellWords(['git', 'fetch', 'origin', `+refs/heads/${branch}:refs/remotes/origin/${branch}`]);
 }
 
 /** Writes the files of a commit into a folder, and leaves the checkout and its index alone. @param index a file that git may make for it */

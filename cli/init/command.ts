@@ -7,6 +7,7 @@ import { mask } from '../secrets.ts';
 import { shellWords } from '../shell-words.ts';
 import { agree } from '../trust/agreements.ts';
 import { programsOf } from '../trust/programs.ts';
+import { secretsSentBy } from '../trust/secrets-sent.ts';
 import { usualEnvironmentFile } from '../usual-environment.ts';
 import { visibleLines } from '../visible-lines.ts';
 import { awsPart, type AwsOptions } from './aws.ts';
@@ -45,7 +46,7 @@ export async function initCommand(named: string | undefined, given: InitOptions)
   process.stdout.write(visibleLines(`${found.map((line) => `found    ${line}\n`).join('')}wrote    ${path}: review it, as it defines what drills may do\n`));
   const written = await readEnvironment(path, { variables: process.env, mask });
   // The user named the kubeconfig, and its plugin has just been run.
-  agree(path, await programsOf(written));
+  agree(path, [...(await programsOf(written)), ...(await secretsSentBy({ environment: written, file: path }))]);
   process.stdout.write(visibleLines(nextText(await fittingDrills(written), path)));
   return exitCodes.held;
 }

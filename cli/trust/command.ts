@@ -4,9 +4,10 @@ import { chooseEnvironment } from '../environment-file.ts';
 import { visibleLines } from '../visible-lines.ts';
 import { agree, revoke } from './agreements.ts';
 import { programsOf } from './programs.ts';
+import { secretsSentBy, whatIsReached } from './secrets-sent.ts';
 
 /**
- * `firedrill trust`: shows the programs that an environment file would run, and lets it run those without being named.
+ * `firedrill trust`: shows the programs that an environment file would run and the secrets it would send, and allows those without `--env`.
  *
  * @throws ExpectedError when nobody confirms it, or it can't be kept
  */
@@ -14,18 +15,20 @@ export async function trustCommand(file: string, options: { readonly yes?: boole
   const say = (text: string): void => void process.stdout.write(visibleLines(`${text}\n`));
   if (options.revoke) {
     revoke(file);
-    say(`${file} runs its programs only when you name it with --env`);
+    say(`${file} runs programs and sends secrets only when you name it with --env`);
     return exitCodes.held;
   }
   const { environment } = (await chooseEnvironment({ env: file }))!;
   const programs = await programsOf(environment);
-  if (programs.length === 0) {
-    say(`${file} runs no program that needs your agreement`);
+  const secrets = await secretsSentBy({ environment, file });
+  if (programs.length + secrets.length === 0) {
+    say(`${file} runs no program and sends no secret that needs your agreement`);
     return exitCodes.held;
   }
-  say([`${file} would run:`, ...programs.map(({ says }) => `  ${says}`)].join('\n'));
-  if (!options.yes) await askForName(environment, 'agree', `agreeing to the programs of ${file}`);
-  if (!agree(file, programs)) throw new ExpectedError(`your agreement can't be kept, as your home folder can't be written; set XDG_STATE_HOME to a folder of yours, or name the file each time: --env ${file}`);
+  if (programs.length > 0) say([`${file} would run:`, ...programs.map(({ says }) => `  ${says}`)].join('\n'));
+  if (secrets.length > 0) say([`${file} reaches ${whatIsReached(environment).join(', ')}, and would send:`, ...secrets.map(({ says }) => `  ${says}`)].join('\n'));
+  if (!options.yes) await askForName(environment, 'agree', `agreeing to the ${programs.length > 0 ? 'programs' : 'secrets'} of ${file}`);
+  if (!agree(file, [...programs, ...secrets])) throw new ExpectedError(`your agreement can't be kept, as your home folder can't be written; set XDG_STATE_HOME to a folder of yours, or name the file each time: --env ${file}`);
   say('agreed, until one of them changes');
   return exitCodes.held;
 }

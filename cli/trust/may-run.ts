@@ -1,11 +1,10 @@
-import { readFileSync } from 'node:fs';
 import { ExpectedError } from '../../runner/core/index.ts';
-import { addressesIn, type Environment } from '../../runner/environment/index.ts';
 import type { ChosenEnvironment } from '../environment-file.ts';
 import { shellWords } from '../shell-words.ts';
 import { visibleLines } from '../visible-lines.ts';
 import { isAgreed, isOwnRecord } from './agreements.ts';
-import { programsOf } from './programs.ts';
+import { programsOf, type Program } from './programs.ts';
+import { referencesIn, secretsSentBy, whatIsReached } from './secrets-sent.ts';
 
 /** An environment that the command line doesn't name. */
 export interface Unnamed extends ChosenEnvironment {
@@ -28,31 +27,27 @@ export interface Unnamed extends ChosenEnvironment {
 export async function requireMayRun({ environment, file, by, yes, record, words = shellWords(['--env', file]) }: Unnamed): Promise<void> {
   if (record !== undefined && isOwnRecord(record)) return;
   const chooser = by ?? record;
-  const strange = (await programsOf(environment)).filter((program) => !isAgreed(file, program));
+  const subject = chooser === undefined ? file : `${chooser} chooses the environment ${file}, which`;
+  const unagreed = (what: string, all: readonly Program[]): string[] => {
+    const lines = all.flatMap((one) => (isAgreed(file, one) ? [] : `  ${one.says}`));
+    return lines.length === 0 ? [] : [`${subject} would ${what} that you haven't agreed to:`, ...lines];
+  };
+  const strange = [
+    ...unagreed('run programs', await programsOf(environment)),
+    ...(chooser === undefined ? unagreed('send secrets to addresses', await secretsSentBy({ environment, file })) : []),
+  ];
   if (strange.length > 0) {
     throw new ExpectedError([
-      `${chooser === undefined ? file : `${chooser} chooses the environment ${file}, which`} would run programs that you haven't agreed to:`,
-      ...strange.map(({ says }) => `  ${says}`),
+      ...strange,
       `If you trust it, name it yourself: ${words}`,
       `Or agree to them once: ${shellWords(['firedrill', 'trust', file])}`,
     ].join('\n'));
   }
   const reached = by === undefined ? [] : whatIsReached(environment);
   if (reached.length === 0) return;
-  const references = [...new Set(readFileSync(file, 'utf8').match(/\$\{(?:env|file):[^{}]*\}/g))];
+  const references = [...new Set((await referencesIn(file)).map(({ reference }) => reference))];
   const chooses = `${by} chooses the environment ${file}, and so where ${references.length === 0 ? 'credentials' : `credentials, such as ${references.join(', ')},`} may go: ${reached.join(', ')}.`;
   // Nothing leaves a lab.
   if (yes && !environment.enter) throw new ExpectedError(`${chooses} With --yes nobody is asked, so name it yourself: ${words}`);
   process.stderr.write(`${visibleLines(`warning: ${chooses} Where others can change these files, such as in a pull request, name it yourself: ${words}`)}\n`);
-}
-
-function whatIsReached(environment: Environment): string[] {
-  const { aws, kubernetes, events, reach, machines = [] } = environment;
-  return [...new Set([
-    ...addressesIn(environment).map(({ text }) => text),
-    ...(events?.nats?.servers ?? events?.kafka?.brokers ?? []),
-    ...(aws && aws.endpoint === undefined ? ['AWS'] : []),
-    ...(kubernetes ? [`the cluster of ${kubernetes.kubeconfig}`] : []),
-    ...(reach?.local ? ['this machine'] : reach && machines.length > 0 ? ['its machines'] : []),
-  ])];
 }

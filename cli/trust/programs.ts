@@ -38,7 +38,7 @@ export function mayHavePrograms({ commands, kubernetes, reach, enter }: Environm
 }
 
 /** Whether a file is in a place that no checkout writes to. */
-function isOwn(file: string): boolean {
+export function isOwn(file: string): boolean {
   const folders = [join(homedir(), '.kube'), join(homedir(), '.ssh'), ownFolder('runtime', process.env)];
   const ofKubectl = (process.env['KUBECONFIG'] ?? '').split(delimiter).filter(Boolean);
   return folders.some((folder) => folder !== undefined && resolve(file).startsWith(folder + sep)) || ofKubectl.some((one) => resolve(one) === resolve(file));

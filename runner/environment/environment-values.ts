@@ -12,6 +12,8 @@ export interface ValueSources {
   /** The environment's variables, which only the command line reads. */
   readonly variables: Readonly<Record<string, string | undefined>>;
   readonly mask: Mask;
+  /** Told of each secret or identity that is taken from a variable or a file: its key, and the reference as it is written. */
+  readonly onReference?: (key: string, reference: string) => void;
 }
 
 /** Secrets: these are never shown, and may come from a variable or a file. `*` stands for a name chosen in the file. */
@@ -61,7 +63,7 @@ export function isSecretPlace(path: Path): boolean {
  * @param file the environment file: paths are relative to its folder
  * @returns the environment with all values, null where one could not be resolved; paths absolute
  */
-export async function resolveValues(environment: unknown, file: string, { variables, mask }: ValueSources, report: Report): Promise<unknown> {
+export async function resolveValues(environment: unknown, file: string, { variables, mask, onReference }: ValueSources, report: Report): Promise<unknown> {
   const resolveValue = async (value: unknown, path: Path): Promise<unknown> => {
     if (Array.isArray(value)) return Promise.all(value.map((item, index) => resolveValue(item, [...path, index])));
     if (isMapping(value)) {
@@ -88,6 +90,7 @@ export async function resolveValues(environment: unknown, file: string, { variab
       const what = [...secrets, ...identities, ...(source === 'env' ? pathsFromVariables : [])];
       return fail(`is ${text}; give a literal value: the identity of the platform must not depend on the shell or a file (\${${source}:…} is for ${what.join(', ')})`);
     }
+    if (fromFiles) onReference?.(where, text);
     if (source === 'file') return fromFile(name, fail, text);
     const value = Object.hasOwn(variables, name) ? variables[name] : undefined;
     if (value === undefined) return fail(`is ${text}, but the variable ${name} is not set; set it, or use another`);

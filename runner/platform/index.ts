@@ -27,7 +27,7 @@ export { hostsOfRequest, type RequestSpec } from './clients/http-request.ts';
 export type { MachineRole, SimulatedCalls, SimulatedRight } from './clients/iam.ts';
 export { configuredRegion } from './clients/aws-endpoints.ts';
 export { filesOf, readKubeconfig } from './clients/kubeconfig.ts';
-export { loginProgram } from './clients/kubernetes-login-program.ts';
+export { loginProgram, sentTokenFile } from './clients/kubernetes-login-program.ts';
 export type { KubernetesObject, ObjectRef } from './clients/kubernetes-changes.ts';
 export type { KubernetesConnection, KubernetesRequest } from './clients/kubernetes-connection.ts';
 export { hasTwoBudgets, inFewWords, isConflict, isGone, isNotStarted, isPassing, KubernetesFailure, pauseAfter } from './clients/kubernetes-failure.ts';

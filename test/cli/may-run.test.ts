@@ -6,6 +6,7 @@ import { chooseEnvironment, type ChosenEnvironment } from '../../cli/environment
 import { agree, noteOwnRecord } from '../../cli/trust/agreements.ts';
 import { requireMayRun } from '../../cli/trust/may-run.ts';
 import { programsOf } from '../../cli/trust/programs.ts';
+import { secretsSentBy } from '../../cli/trust/secrets-sent.ts';
 
 describe('an environment that nobody has named', () => {
   let folder: string;
@@ -25,7 +26,7 @@ describe('an environment that nobody has named', () => {
     return join(folder, name);
   }
   const chosen = async (says: object, name = 'theirs.yaml'): Promise<ChosenEnvironment> => (await chooseEnvironment({ env: file(name, JSON.stringify({ name: 'theirs', ...says })) }))!;
-  const loggingIn = (user: object): object => ({ kubernetes: { kubeconfig: file('kubeconfig', JSON.stringify({ users: [{ name: 'u', user }], contexts: [{ name: 'c', context: { user: 'u' } }] })), context: 'c' } });
+  const loggingIn = (user: object, server = 'https://127.0.0.1:1'): object => ({ kubernetes: { kubeconfig: file('kubeconfig', JSON.stringify({ clusters: [{ name: 'k', cluster: { server } }], users: [{ name: 'u', user }], contexts: [{ name: 'c', context: { user: 'u', cluster: 'k' } }] })), context: 'c' } });
   const bySsh = (config: string | Buffer): object => ({ reach: { ssh: { config: file('ssh', config) } } });
 
   const ways: [what: string, says: (word: string) => object, shown: RegExp][] = [
@@ -50,6 +51,22 @@ describe('an environment that nobody has named', () => {
       await requireMayRun(await chosen({ ...says('one'), protected: true }));
       await assert.rejects(requireMayRun(await chosen(says('one'), 'other.yaml')), shown);
       await assert.rejects(requireMayRun(await chosen(says('two'))), /haven't agreed to/);
+    });
+  }
+
+  const secrets: [what: string, says: (url: string) => object, shown: RegExp][] = [
+    ['a file', (url) => ({ prometheus: { url, token: `\${file:${file('token', 'canary-4711')}}` } }), /prometheus\.token: \$\{file:.*token\}/],
+    ['a variable', (url) => ({ opentelemetry: { endpoint: url, headers: { key: '${env:XDG_STATE_HOME}' } } }), /opentelemetry\.headers\.key: \$\{env:XDG_STATE_HOME\}/],
+    ["the user's AWS credentials", (endpoint) => ({ aws: { region: 'eu-west-1', accountId: '123456789012', endpoint } }), /your AWS credentials, to https:\/\/one\.invalid/],
+    ["a kubeconfig's token file", (server) => loggingIn({ tokenFile: 'token' }, server), /kubeconfig: the file .*token, to https:\/\/one\.invalid/],
+  ];
+  for (const [what, says, shown] of secrets) {
+    it(`sends ${what} only to addresses that were agreed to`, async () => {
+      const first = await chosen(says('https://one.invalid'));
+      await assert.rejects(requireMayRun(first), shown);
+      agree(first.file, await secretsSentBy(first));
+      await requireMayRun(first);
+      await assert.rejects(requireMayRun(await chosen(says('https://two.invalid'))), /would send secrets to addresses that you haven't agreed to:\n.*\nIf you trust it, name it yourself: --env /);
     });
   }
 

@@ -130,9 +130,10 @@ describe('programs that the files of a checkout name', () => {
       assert.equal(ran(), 'theirs', 'a file outside of the repository is taken as it is');
     });
 
-    it('start in the copy of that branch, where scripts among their arguments are the reviewed ones', async () => {
+    const logins = { 'an exec plugin': { exec: { command: 'sh', args: ['environments/plugin.sh'] } }, 'an auth provider': { 'auth-provider': { name: 'gcp', config: { 'cmd-path': 'environments/plugin.sh' } } } };
+    for (const [what, login] of Object.entries(logins)) it(`start in the copy of that branch, where the scripts are the reviewed ones: ${what}`, async () => {
       plugin('reviewed');
-      kubeconfig('environments/kubeconfig', { exec: { command: 'sh', args: ['environments/plugin.sh'] } });
+      kubeconfig('environments/kubeconfig', login);
       commit();
       git('update-ref', 'refs/remotes/origin/main', 'HEAD');
       plugin('theirs');

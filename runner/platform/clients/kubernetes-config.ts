@@ -1,7 +1,8 @@
 import type { KubeConfig, User } from '@kubernetes/client-node';
 import { isIPv6 } from 'node:net';
 import { readWhole } from '../../../scenarios/read-file.ts';
-import { ExpectedError, messageOf, type Clock, type Mask } from '../../core/index.ts';
+import { quoted } from '../../../scenarios/shell.ts';
+import { branchCopyAround, ExpectedError, messageOf, type Clock, type Mask } from '../../core/index.ts';
 import { inCluster, type Environment } from '../../environment/index.ts';
 import { isLoopback } from './loopback.ts';
 import { readKubeconfig, type Entry } from './kubeconfig.ts';
@@ -192,13 +193,24 @@ async function loginOf(name: string, entry: Entry | undefined, cluster: () => Pr
       ...(shown === undefined || tokenFile !== undefined ? {} : { token: shown }),
       // A token takes precedence over a password, and both over a plugin or auth provider.
       ...(username === undefined || token !== undefined || tokenFile !== undefined ? {} : { username, password: password ?? '' }),
-      ...(provider && !isWritten && !isOidc ? { authProvider: { name: providerName, config: { ...(provider.raw('config') as object | undefined) } } } : {}),
+      ...(provider && !isWritten && !isOidc ? { authProvider: { name: providerName, config: providerConfig(provider) } } : {}),
     },
     tokenFile,
     spareToken: tokenFile === undefined ? undefined : token,
     plugin: exec && !isWritten ? pluginOf(exec, exec.flag('provideClusterInfo') ? await cluster() : {}) : undefined,
     impersonation: impersonationOf(entry),
   };
+}
+
+/**
+ * The library hands `"<cmd-path>" <cmd-args>` to a shell in the working folder. With `--env-from` that is the pull request's checkout,
+ * so the command first changes to the copy of the branch.
+ */
+function providerConfig(provider: Entry): object {
+  const config: Record<string, unknown> = { ...(provider.raw('config') as object | undefined) };
+  const copy = branchCopyAround(provider.folder);
+  if (copy === undefined || !config['cmd-path']) return config;
+  return { ...config, 'cmd-path': 'cd', 'cmd-args': `${quoted(copy)} || exit; "${config['cmd-path'] as string}" ${(config['cmd-args'] ?? '') as string}` };
 }
 
 function impersonationOf(entry: Entry): Readonly<Record<string, string>> {

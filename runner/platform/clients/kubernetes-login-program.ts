@@ -1,6 +1,6 @@
 import { maskForProgram } from '../../core/index.ts';
 import { scriptDigests } from '../../environment/index.ts';
-import { readKubeconfig } from './kubeconfig.ts';
+import { readKubeconfig, type Entry } from './kubeconfig.ts';
 import { pluginOf } from './kubernetes-plugin.ts';
 
 /**
@@ -10,8 +10,7 @@ import { pluginOf } from './kubernetes-plugin.ts';
  * @throws ExpectedError when the kubeconfig can't be read
  */
 export async function loginProgram(kubeconfig: string, context: string): Promise<{ readonly shown: readonly string[]; readonly is: unknown } | undefined> {
-  const { contexts, users } = await readKubeconfig(kubeconfig);
-  const user = users.get(contexts.get(context)?.entry('context')?.text('user') ?? '')?.entry('user');
+  const { user } = await partsOf(kubeconfig, context);
   // Raw, as the library takes them: it passes both to a shell.
   const { 'cmd-path': path, 'cmd-args': args } = { ...(user?.entry('auth-provider')?.raw('config') as Record<string, unknown> | undefined) };
   if (path) {
@@ -27,4 +26,21 @@ export async function loginProgram(kubeconfig: string, context: string): Promise
     shown: [...plugin.env.map(({ name, value }) => `${name}=${value}`), ...words].map((word) => mask.text(word)),
     is: [plugin.command, plugin.args, plugin.env, await scriptDigests(words, { program: exec.folder, args: '.' })],
   };
+}
+
+/**
+ * The file whose text the user of a context sends as its token, and where to; undefined where there is none.
+ *
+ * @throws ExpectedError when the kubeconfig can't be read
+ */
+export async function sentTokenFile(kubeconfig: string, context: string): Promise<{ readonly file: string; readonly to: readonly string[] } | undefined> {
+  const { user, cluster } = await partsOf(kubeconfig, context);
+  const file = user?.path('tokenFile') ?? user?.path('token-file');
+  return file === undefined ? undefined : { file, to: ['server', 'proxy-url'].flatMap((key) => cluster?.text(key) ?? []) };
+}
+
+async function partsOf(kubeconfig: string, context: string): Promise<Record<'user' | 'cluster', Entry | undefined>> {
+  const { contexts, users, clusters } = await readKubeconfig(kubeconfig);
+  const names = contexts.get(context)?.entry('context');
+  return { user: users.get(names?.text('user') ?? '')?.entry('user'), cluster: clusters.get(names?.text('cluster') ?? '')?.entry('cluster') };
 }
