@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
-import { appendFileSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { exitCodes } from '../../runner/core/index.ts';
+import { allowSigners, makeKey } from '../cli/approval/ssh-keys.ts';
 import { expectEnded, expectExit, firedrill, RunsFolder, startFiredrill, type Running } from './firedrill.ts';
 
 /** A service that is down while a file is there, and an environment file whose command makes that file. */
@@ -57,6 +58,24 @@ recovery: { timeout: 1m, stableFor: 1s }
     assert.ok(notes.some(({ text }) => text === 'down: the service is down'));
     assert.ok(notes.some(({ text }) => text === 'down: logged in with ***'));
     assert.equal(isDown(), false);
+  });
+
+  it('runs in a protected environment only once two people have signed its plan', async () => {
+    const keys = ['first', 'second'].map((name) => makeKey(join(folder, 'keys'), name));
+    allowSigners(join(folder, 'signers'), ...keys.map(({ publicKey }, index) => `signer-${index} namespaces="firedrill-approval" ${publicKey}`));
+    const env = join(folder, 'protected.yaml');
+    writeFileSync(env, `${readFileSync(join(folder, 'environment.yaml'), 'utf8')}protected: true\nrequireApproval: { signers: signers, folder: approvals }\n`);
+    const drill = [join(folder, 'down.yaml'), '--env', env, '--allow-protected', 'commands'];
+    const { stdout } = await expectExit(0, 'plan', ...drill, '--out', runs.path);
+    const [, hash = ''] = /^approval .*two people.*: firedrill approve (\S+) /m.exec(stdout) ?? assert.fail(stdout);
+    const run = ['run', ...drill, '--plan', hash, '--out', runs.path, '--yes'];
+
+    assert.match((await expectExit(0, 'approve', hash, ...drill, '--key', keys[0]!.file, '--yes')).stdout, /a second person types the same command/);
+    assert.match((await expectExit(exitCodes.refused, ...run)).stderr, /only signer-0 has signed .*requireApproval\.signatures: 1/);
+    await expectExit(0, 'approve', hash, ...drill, '--key', keys[1]!.file, '--yes');
+    await expectExit(0, ...run);
+    const { approval } = runs.report().run;
+    assert.deepEqual([approval?.by, approval?.cosigner?.by], ['signer-1', 'signer-0']);
   });
 
   it('does not run a script that has changed since the plan', async () => {

@@ -171,7 +171,7 @@ describe('an approval that a run is given', () => {
       const text = approvalText({ ...words, ...said });
       return text + (await signWithSsh(text, keys[name].file, { namespace }));
     };
-    const said = async (texts: readonly (string | Promise<string>)[], environment = guarded()): Promise<string> => {
+    const said = async (texts: readonly Promise<string>[], environment = guarded()): Promise<string> => {
       const approval = await givenApproval({ plan, approval: write((await Promise.all(texts)).join('')), out: folder }, environment, scenario);
       return whyNotApproved({ scenario, environment, planHash: plan, approval, nowMs: Date.parse(at) + hourMs }).join('\n');
     };
@@ -188,12 +188,12 @@ describe('an approval that a run is given', () => {
       assert.deepEqual([approval?.by, approval?.cosigner?.by], ['second@example.com', 'first@example.com']);
     });
 
-    const others: [what: string, text: () => string | Promise<string>, says: RegExp][] = [
+    const others: [what: string, text: () => Promise<string>, says: RegExp][] = [
       ['the same key again', () => by('second', { by: 'other@ops-3' }), /^only second@example\.com has signed/],
       ['another key of the same person', () => by('spare'), /^only second@example\.com has signed/],
       ['the key that signs journals', () => by('journals'), /signs this environment's journals/],
       ["a key that isn't listed", () => by('stranger'), /can't be trusted/],
-      ['an unsigned approval', () => approvalText(words), /is not signed/],
+      ['an unsigned approval', async () => approvalText(words), /is not signed/],
       ['a signature of another plan', () => by('first', { approves: 'plan 8-0123456789abcdef' }), /is for 8-0123456789abcdef/],
       ['an expired approval', () => by('first', { at: '2026-11-01T09:00:00.000Z' }), /holds for 24 h/],
     ];

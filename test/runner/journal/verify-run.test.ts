@@ -135,7 +135,7 @@ describe('a run that is verified', () => {
     it('says so when only its own timestamps put it within the life of its key', async () => {
       rmSync(path);
       const backdated = await openJournal({ folder, clock: { ...realClock, wall: () => Date.parse('2019-06-01T00:00:00Z') }, mask: createMask() });
-      backdated.append('run.started', { run: 'old', version: 1 });
+      backdated.append('run.started', { run: 'old', version: 1 } as never);
       await backdated.close();
       await signJournal(folder, join(keys, 'ours'));
       writeFileSync(join(keys, 'retired'), `drills@example.com valid-before="20200101" ${readFileSync(join(keys, 'ours.pub'), 'utf8')}`);
