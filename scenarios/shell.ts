@@ -2,3 +2,11 @@
 export function quoted(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }
+
+/**
+ * Whether a name could run something if its quotes were lost: pasted into a shell that isn't POSIX, or inside other quotes. A forecast
+ * gives its advice about such a thing in words, not as a command.
+ */
+export function hasShellCode(name: string): boolean {
+  return /[$`;&|<>\n\r]/.test(name);
+}

@@ -1,7 +1,7 @@
 import { count } from '../../runner/core/counts.ts';
 import { listed } from '../../runner/core/lists.ts';
 import type { Cell, Downfall, Forecast, Risk, ServiceForecast } from '../../runner/forecast/index.ts';
-import { quoted } from '../../scenarios/shell.ts';
+import { hasShellCode, quoted } from '../../scenarios/shell.ts';
 
 /**
  * What machines are called where there is little room: the first label of their names, as long as no other has it. An address has no
@@ -117,6 +117,7 @@ export function standing({ accepted, proven }: Risk): string {
 }
 
 export function drillCommand({ proof }: Risk): string | undefined {
+  if (proof && Object.values(proof.set).some((value) => hasShellCode(String(value)))) return `# ${quoted(proof.drill)}: no command is given, as one of the names contains shell characters`;
   return proof && ['firedrill', 'run', proof.drill, ...Object.entries(proof.set).flatMap(([name, value]) => ['--set', `${name}=${value}`])].map(quoted).join(' ');
 }
 

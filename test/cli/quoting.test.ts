@@ -7,6 +7,7 @@ import { optionIn, shellWords } from '../../cli/shell-words.ts';
 import { drillCommand } from '../../reports/forecast/words.ts';
 import { escaped } from '../../reports/words/markdown.ts';
 import type { Risk } from '../../runner/forecast/index.ts';
+import { groupsThatCannotReplace } from '../../runner/forecast/risks/machines.ts';
 import type { Notice } from '../../runner/notifying/notice.ts';
 import { slackMessage } from '../../runner/notifying/slack.ts';
 import { quoted } from '../../scenarios/shell.ts';
@@ -17,7 +18,14 @@ describe('text from the platform', () => {
   it('is one word to a shell', () => {
     const names = ['web$(echo x)', 'etcd; echo x; #', "it's", '`echo x`', 'two\nlines', '*', '~', ''];
     assert.deepEqual(execFileSync('sh', ['-c', `printf '%s\\0' ${names.map(quoted).join(' ')}`], { encoding: 'utf8' }).split('\0').slice(0, -1), names);
-    assert.equal(drillCommand({ proof: { drill: 'pod-kill-zone', set: { service: names[0]! } } } as unknown as Risk), "firedrill run pod-kill-zone --set 'service=web$(echo x)'");
+    assert.equal(drillCommand({ proof: { drill: 'pod-kill-zone', set: { service: 'a b' } } } as unknown as Risk), "firedrill run pod-kill-zone --set 'service=a b'");
+  });
+
+  it('is in no command of a forecast if it could run something once its quotes are lost', () => {
+    assert.match(drillCommand({ proof: { drill: 'pod-kill-zone', set: { service: 'web$(echo x)' } } } as unknown as Risk)!, /^# pod-kill-zone: no command is given[^$]*$/);
+    const fixOf = (name: string): string => groupsThatCannotReplace({ snapshot: { groups: [{ name, suspended: ['Launch'], machines: [] }] } } as never)[0]!.fix;
+    assert.match(fixOf('etcd; echo x'), /^Resume the group's processes \(no command is given/);
+    assert.match(fixOf('old (blue)'), /^aws autoscaling resume-processes --auto-scaling-group-name 'old \(blue\)';/);
   });
 
   it('is never taken for an option of a recorded command', () => {

@@ -1,4 +1,4 @@
-import { quoted } from '../../../scenarios/shell.ts';
+import { hasShellCode, quoted } from '../../../scenarios/shell.ts';
 import { whyNoLaunch } from '../effect.ts';
 import type { Evidence, Finding, Seen } from '../risk.ts';
 
@@ -9,6 +9,7 @@ export function groupsThatCannotReplace({ snapshot: { groups, etcd } }: Seen): F
     const why = whyNoLaunch(group);
     if (why === undefined) return [];
     const { name, suspended, lostTemplate, machines } = group;
+    const resume = hasShellCode(name) ? "Resume the group's processes (no command is given, as its name contains shell characters)" : `aws autoscaling resume-processes --auto-scaling-group-name ${quoted(name)}`;
     const hasMember = machines.some((id) => members.has(id));
     return [{
       id: `group-no-launch ${name}`, kind: 'group-no-launch', severity: hasMember ? 'high' : 'medium', takesDown: false,
@@ -16,7 +17,7 @@ export function groupsThatCannotReplace({ snapshot: { groups, etcd } }: Seen): F
       evidence: [lostTemplate === undefined ? { object: `Auto Scaling Group ${name}`, field: 'SuspendedProcesses', value: suspended.join(', ') } : { object: `Auto Scaling Group ${name}`, field: 'LaunchTemplate', value: `${lostTemplate}, which is gone` }],
       leads: hasMember ? 'An etcd member on it stays down until somebody helps.' : 'What ran on it has to fit on the others, for as long as nobody notices.',
       // To lose a machine that nobody replaces would prove it, and leave the platform without: the drill is for afterwards.
-      fix: `${lostTemplate === undefined ? `aws autoscaling resume-processes --auto-scaling-group-name ${quoted(name)}` : 'Give the group a launch template that exists'}; then show that it works: firedrill run ${hasMember ? 'etcd-member-loss' : 'node-loss'}`,
+      fix: `${lostTemplate === undefined ? resume : 'Give the group a launch template that exists'}; then show that it works: firedrill run ${hasMember ? 'etcd-member-loss' : 'node-loss'}`,
     }];
   });
 }
