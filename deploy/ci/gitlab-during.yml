@@ -22,6 +22,8 @@
     FIREDRILL_NAME: ''
     # A line of sh.
     FIREDRILL_COMMAND: ''
+    # Where receipts are uploaded with the aws CLI, such as s3://drill-receipts: a bucket with Object Lock.
+    FIREDRILL_RECEIPTS: ''
   script:
     - |
       # Where the fetch fails, firedrill goes by what the checkout has of that branch, or refuses.
@@ -30,7 +32,14 @@
       [ -z "$FIREDRILL_OBJECTIVE" ] || set -- "$@" --objective "$FIREDRILL_OBJECTIVE"
       [ -z "$FIREDRILL_PROBE" ] || set -- "$@" --probe "$FIREDRILL_PROBE"
       [ -z "$FIREDRILL_NAME" ] || set -- "$@" --name "$FIREDRILL_NAME"
-      $FIREDRILL during "$@" -- sh -c "$FIREDRILL_COMMAND"
+      code=0
+      $FIREDRILL during "$@" -- sh -c "$FIREDRILL_COMMAND" || code=$?
+      # Receipts go to the job log, and to the store if one is named: they show later whether a run was cut or deleted.
+      if [ -d runs ] && receipts=$($FIREDRILL verify --receipts) && [ -n "$receipts" ]; then
+        echo "$receipts"
+        [ -z "$FIREDRILL_RECEIPTS" ] || echo "$receipts" | aws s3 cp - "${FIREDRILL_RECEIPTS%/}/$(echo "$receipts" | tail -n 1).txt" || [ "$code" != 0 ] || code=2
+      fi
+      [ "$code" = 0 ] || exit "$code"
   artifacts:
     when: always
     paths: [runs/]

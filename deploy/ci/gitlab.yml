@@ -1,4 +1,4 @@
-# Pin <commit> below to the commit of firedrill that you have reviewed, and the image to its digest: node:24.21.0-bookworm@sha256:…
+# Pin <commit> below to the commit of firedrill that you have reviewed, and the image to its digest, with FIREDRILL_IMAGE: node:24.21.0-bookworm@sha256:…
 #
 # A GitLab template: runs a suite of drills before a change; its test report is shown in the merge request.
 #
@@ -8,12 +8,13 @@
 #     before_script: ['(cd "$(mktemp -d)" && npm install --global "$(npm pack --silent git+https://<where firedrill is>#<commit>)")']
 #     variables: { FIREDRILL_SUITE: gates/etcd.yaml, FIREDRILL_ENV: environments/staging.yaml }
 .firedrill-gate:
-  # The template calls sh and git.
-  image: docker.io/library/node:24.21.0-bookworm
+  image: $FIREDRILL_IMAGE
   interruptible: false
   # Drills of two pipelines at once would be refused by the environment's lock.
   resource_group: firedrill
   variables:
+    # It needs Node, sh and git.
+    FIREDRILL_IMAGE: docker.io/library/node:24.21.0-bookworm
     GIT_DEPTH: '0'
     FIREDRILL: firedrill
     FIREDRILL_SUITE: gate.yaml
@@ -24,6 +25,8 @@
     FIREDRILL_REPEAT: ''
     FIREDRILL_WITHIN: ''
     FIREDRILL_CHANGED: ''
+    # Where receipts are uploaded with the aws CLI, such as s3://drill-receipts: a bucket with Object Lock.
+    FIREDRILL_RECEIPTS: ''
   script:
     - |
       # What a pull request has put into runs/ would be uploaded, and a link with all that it leads to.
@@ -39,7 +42,14 @@
       [ -z "$FIREDRILL_WITHIN" ] || set -- "$@" --within "$FIREDRILL_WITHIN"
       [ -z "$FIREDRILL_CHANGED" ] || set -- "$@" --changed "$FIREDRILL_CHANGED"
       [ "${CI_NODE_TOTAL:-1}" = 1 ] || set -- "$@" --shard "$CI_NODE_INDEX/$CI_NODE_TOTAL"
-      $FIREDRILL gate "$@"
+      code=0
+      $FIREDRILL gate "$@" || code=$?
+      # Receipts go to the job log, and to the store if one is named: they show later whether a run was cut or deleted.
+      if [ -d runs ] && receipts=$($FIREDRILL verify --receipts) && [ -n "$receipts" ]; then
+        echo "$receipts"
+        [ -z "$FIREDRILL_RECEIPTS" ] || echo "$receipts" | aws s3 cp - "${FIREDRILL_RECEIPTS%/}/$(echo "$receipts" | tail -n 1).txt" || [ "$code" != 0 ] || code=2
+      fi
+      [ "$code" = 0 ] || exit "$code"
   artifacts:
     when: always
     paths: [runs/]

@@ -1,7 +1,7 @@
 # Pin the image to the digest of the one that you have built: <registry>/firedrill:0.1.0@sha256:…
 #
 # A Tekton task: runs a suite of drills of a workspace, which holds the suite and the environment file. The image is that of
-# deploy/Dockerfile, which has no shell: a second step tells the exit code.
+# deploy/Dockerfile, which has no shell: the last step reports the exit code.
 apiVersion: tekton.dev/v1
 kind: Task
 metadata:
@@ -26,7 +26,7 @@ spec:
     - name: gate
       image: $(params.image)
       workingDir: $(workspaces.source.path)
-      # The next step fails in its place.
+      # The last step fails in its place.
       onError: continue
       command: [/usr/bin/tini, --, /nodejs/bin/node, /app/dist/cli/main.js]
       args:
@@ -46,6 +46,15 @@ spec:
         - { name: GIT_CONFIG_COUNT, value: '1' }
         - { name: GIT_CONFIG_KEY_0, value: safe.directory }
         - { name: GIT_CONFIG_VALUE_0, value: $(workspaces.source.path) }
+      volumeMounts: [{ name: tmp, mountPath: /tmp }]
+      securityContext: { runAsNonRoot: true, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
+    # Into the task log: they show later whether a run was cut or deleted. A gate that ran nothing has none.
+    - name: receipts
+      image: $(params.image)
+      workingDir: $(workspaces.source.path)
+      onError: continue
+      command: [/usr/bin/tini, --, /nodejs/bin/node, /app/dist/cli/main.js]
+      args: [verify, --receipts]
       volumeMounts: [{ name: tmp, mountPath: /tmp }]
       securityContext: { runAsNonRoot: true, allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
     - name: exit-code

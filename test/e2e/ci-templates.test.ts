@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parse } from 'yaml';
@@ -82,8 +82,8 @@ const templates: Record<string, () => Template> = {
   'the Tekton task': () => {
     const { kind, spec } = yaml('tekton-task.yaml');
     assert.equal(kind, 'Task');
-    const [gate, after] = [...spec!['steps']!];
-    assert.equal(gate!['onError'], 'continue');
+    const [gate, receipts, after] = [...spec!['steps']!];
+    assert.deepEqual([gate!['onError'], receipts!['onError'], receipts!['args']], ['continue', 'continue', ['verify', '--receipts']]);
     assert.deepEqual(byName(after!['env']!), { EXIT_CODE: '$(steps.step-gate.exitCode.path)', RESULT: '$(results.exit-code.path)' });
     const { script, variables, names } = ofImage(gate!, /\$\(params\.([\w-]+)\)/g, byName(spec!['params']!));
     return { script: `code=0\n${script} || code=$?\nprintf %s "$code" > code\n${after!['script']!}`, variables: { ...variables, EXIT_CODE: 'code', RESULT: 'result' }, names };
@@ -136,6 +136,22 @@ describe('the templates for CI systems', () => {
       const { code, stderr } = await run({ names, ...rest }, { [names.suite]: 'suite.yaml', [names.env]: 'nothing.yaml', [names.baseline]: 'a b.json' });
       assert.equal(code, 2);
       assert.match(stderr, /^the baseline a b\.json can't be read: ENOENT/m);
+    });
+  }
+
+  for (const [name, variable] of Object.entries({ 'the GitHub Action': 'RECEIPTS', 'the GitLab template': 'FIREDRILL_RECEIPTS', 'the Jenkins stage': 'RECEIPTS' })) {
+    it(`${name} logs and uploads receipts whatever the verdict, and doesn't pass if the upload fails`, () => {
+      const { script, variables } = templates[name]!();
+      mkdirSync(join(folder, 'runs'));
+      writeFileSync(join(folder, 'firedrill'), '#!/bin/sh\n[ "$1" = verify ] || exit "$GATE"\necho a.1.x; echo b.2.y\n', { mode: 0o755 });
+      writeFileSync(join(folder, 'aws'), '#!/bin/sh\n{ echo "$*"; cat; } > uploaded\nexit "$UPLOAD"\n', { mode: 0o755 });
+      const end = (GATE: string, UPLOAD: string): unknown[] => {
+        const env = { ...variables, PATH: `${folder}:${process.env['PATH']}`, GITHUB_OUTPUT: join(folder, 'output'), [variable]: 's3://receipts/', GATE, UPLOAD };
+        const { status, stdout } = spawnSync('sh', ['-e', '-c', script], { cwd: folder, env, encoding: 'utf8' });
+        return [status, stdout, readFileSync(join(folder, 'uploaded'), 'utf8')];
+      };
+      assert.deepEqual(end('1', '0'), [1, 'a.1.x\nb.2.y\n', 's3 cp - s3://receipts/b.2.y.txt\na.1.x\nb.2.y\n']);
+      assert.deepEqual([end('0', '0')[0], end('0', '1')[0], end('4', '1')[0]], [0, 2, 4]);
     });
   }
 

@@ -7,7 +7,7 @@ const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 const files = globSync('deploy/**/*', { cwd: root, withFileTypes: true }).filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
 
 /** What a template fetches: `image: x`, `value: x` of a parameter called image, `--build-arg` defaults. */
-const images = (text: string): string[] => [...text.matchAll(/(?:\bimage: |\bimage, (?:type: string, )?(?:value|default): |^ARG \w+_IMAGE=)'?([\w./-]+(?::[\w.-]+)?(?:@sha256:\w+)?)/gm)].map(([, image]) => image!);
+const images = (text: string): string[] => [...text.matchAll(/(?:\bimage: |^ +FIREDRILL_IMAGE: |\bimage, (?:type: string, )?(?:value|default): |^ARG \w+_IMAGE=)'?([\w./-]+(?::[\w.-]+)?(?:@sha256:\w+)?)/gm)].map(([, image]) => image!);
 const actions = (text: string): string[] => [...text.matchAll(/\buses: ([\w./-]+@\S+)/g)].map(([, action]) => action!).filter((action) => !action.startsWith('<owner>'));
 
 describe('what templates and manifests fetch', () => {

@@ -23,6 +23,7 @@ inputs:
   changed: { description: 'Only what this range of git calls for: origin/main...HEAD', default: '' }
   junit: { description: 'The JUnit file that is written', default: firedrill-junit.xml }
   artifact: { description: 'What the artifact with the runs is called; GitHub takes each name once. By default firedrill-runs, with the shard or the number of the job in a matrix', default: '' }
+  receipts: { description: 'Where receipts are uploaded with the aws CLI, such as s3://drill-receipts: a bucket with Object Lock', default: '' }
   firedrill: { description: 'The command that firedrill is; a step before has installed it', default: firedrill }
 outputs:
   exit-code: { description: "The gate's exit code: the worst of all drills", value: '${{ steps.gate.outputs.exit-code }}' }
@@ -44,6 +45,7 @@ runs:
         CHANGED: ${{ inputs.changed }}
         JUNIT: ${{ inputs.junit }}
         ARTIFACT: ${{ inputs.artifact }}
+        RECEIPTS: ${{ inputs.receipts }}
         JOB_INDEX: ${{ strategy.job-index }}
         JOB_TOTAL: ${{ strategy.job-total }}
       run: |
@@ -68,6 +70,11 @@ runs:
         [ -z "$CHANGED" ] || set -- "$@" --changed "$CHANGED"
         code=0
         $FIREDRILL gate "$@" || code=$?
+        # Receipts go to the job log, and to the store if one is named: they show later whether a run was cut or deleted.
+        if [ -d runs ] && receipts=$($FIREDRILL verify --receipts) && [ -n "$receipts" ]; then
+          echo "$receipts"
+          [ -z "$RECEIPTS" ] || echo "$receipts" | aws s3 cp - "${RECEIPTS%/}/$(echo "$receipts" | tail -n 1).txt" || [ "$code" != 0 ] || code=2
+        fi
         echo "exit-code=$code" >> "$GITHUB_OUTPUT"
         exit "$code"
     - if: always()

@@ -23,6 +23,7 @@ inputs:
   probe: { description: 'What to watch, such as http https://shop.example.com/health; one on each line. By default what suits the environment', default: '' }
   name: { description: 'What such runs are called, to compare them; made from the command by default', default: '' }
   artifact: { description: 'What the artifact with the run is called; GitHub takes each name once. By default firedrill-during, with the number of the job in a matrix', default: '' }
+  receipts: { description: 'Where receipts are uploaded with the aws CLI, such as s3://drill-receipts: a bucket with Object Lock', default: '' }
   firedrill: { description: 'The command that firedrill is; a step before has installed it', default: firedrill }
 outputs:
   exit-code: { description: '7 when the command failed and every SLO held', value: '${{ steps.during.outputs.exit-code }}' }
@@ -40,6 +41,7 @@ runs:
         PROBE: ${{ inputs.probe }}
         NAME: ${{ inputs.name }}
         ARTIFACT: ${{ inputs.artifact }}
+        RECEIPTS: ${{ inputs.receipts }}
         JOB_INDEX: ${{ strategy.job-index }}
         JOB_TOTAL: ${{ strategy.job-total }}
       run: |
@@ -57,6 +59,11 @@ runs:
         unset IFS
         code=0
         $FIREDRILL during "$@" -- sh -c "$COMMAND" || code=$?
+        # Receipts go to the job log, and to the store if one is named: they show later whether a run was cut or deleted.
+        if [ -d runs ] && receipts=$($FIREDRILL verify --receipts) && [ -n "$receipts" ]; then
+          echo "$receipts"
+          [ -z "$RECEIPTS" ] || echo "$receipts" | aws s3 cp - "${RECEIPTS%/}/$(echo "$receipts" | tail -n 1).txt" || [ "$code" != 0 ] || code=2
+        fi
         echo "exit-code=$code" >> "$GITHUB_OUTPUT"
         exit "$code"
     - if: always()
