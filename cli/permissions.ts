@@ -2,7 +2,7 @@ import { stringify } from 'yaml';
 import { exitCodes, ExpectedError } from '../runner/core/index.ts';
 import type { Environment } from '../runner/environment/index.ts';
 import { loadKinds } from '../runner/kinds/index.ts';
-import { bindingsFor, inPolicies, policyFor, powersOf, rightsOf, rolesFor, statementsFor, type Account, type Subject } from '../runner/planning/index.ts';
+import { bindingsFor, inPolicies, policyFor, powersOf, rightsOf, rolesFor, statementsFor, undoRightsOf, unusedNarrowing, type Account, type Subject } from '../runner/planning/index.ts';
 import { drillsFor } from './drills-for.ts';
 import { chooseEnvironment } from './environment-file.ts';
 import { subjectOf, whoWeAre } from './granting.ts';
@@ -16,6 +16,8 @@ export interface PermissionsOptions {
   readonly format?: IamFormat;
   /** `<namespace>/<name>` of each service account to bind the roles to. */
   readonly serviceAccount?: readonly string[];
+  /** Only what undoing takes. */
+  readonly watchdog?: boolean;
 }
 
 const optional = 'Optional: iam:SimulatePrincipalPolicy on its own role or user, and iam:GetRole where that role has a path, let firedrill doctor check what has no dry run.';
@@ -26,20 +28,26 @@ const tighter = 'This IAM policy is for any account and all resources, which mak
  *
  * @param drills names or paths; when empty, all catalogue drills that can run on the platform
  */
-export async function permissionsCommand(drills: readonly string[], { set, json, only, env, format, serviceAccount = [] }: PermissionsOptions): Promise<number> {
+export async function permissionsCommand(drills: readonly string[], { set, json, only, env, format, serviceAccount = [], watchdog }: PermissionsOptions): Promise<number> {
   if (format && (json || only === 'kubernetes')) throw new ExpectedError(`--format ${format} is for the IAM policy alone; leave out ${json ? '--json' : '--only kubernetes'}`);
   const accounts = serviceAccount.map(accountOf);
   const kinds = await loadKinds();
   const environment = env === undefined ? undefined : (await chooseEnvironment({ env }))?.environment;
   const scenarios = await drillsFor(drills, environment, kinds, { set });
-  const rights = rightsOf(scenarios, kinds, { looks: true, harness: true, environment });
-  const given = only === 'iam' || format ? [] : rolesFor(rights);
+  const undoRights = undoRightsOf(scenarios, kinds, environment);
+  const rights = watchdog ? undoRights : rightsOf(scenarios, kinds, { looks: true, harness: true, environment });
+  const hasRoles = only !== 'iam' && !format;
+  const given = hasRoles && !watchdog ? rolesFor(rights) : [];
   const named: readonly Subject[] = accounts.length > 0 || given.length === 0 ? accounts : await ourselves(environment);
-  const roles = [...given, ...bindingsFor(given, [...named, ...watchdogAccount(environment)])];
+  const watchdogs = watchdog && accounts.length > 0 ? accounts : watchdogAccount(environment);
+  const undoing = hasRoles && (watchdog || watchdogs.length > 0) ? rolesFor(undoRights, 'firedrill-undo') : [];
+  const roles = [...given, ...bindingsFor(given, named), ...undoing, ...bindingsFor(undoing, watchdogs)];
   const wide = policyFor(rights);
   const policies = only === 'kubernetes' ? [] : environment ? inPolicies(statementsFor(rights, scenarios, kinds, environment)) : wide ? [wide] : [];
-  const powers = powersOf({ iam: policies.length === 0 ? [] : rights.iam, rbac: given.length === 0 ? [] : rights.rbac }, environment).map((power) => `Beware: ${power}.`);
-  const notes = [...powers, ...(policies.length === 0 ? [] : [optional, ...(environment ? [] : [tighter])])];
+  const powers = powersOf({ iam: policies.length === 0 ? [] : rights.iam, rbac: roles.length === 0 ? [] : rights.rbac }, environment).map((power) => `Beware: ${power}.`);
+  const unused = environment ? unusedNarrowing(rights, environment) : [];
+  const narrower = unused.length === 0 ? [] : [`To narrow this policy further, set ${unused.join(', ')} in the environment file.`];
+  const notes = [...powers, ...(policies.length === 0 ? [] : [...narrower, optional, ...(environment ? [] : [tighter])])];
   if (json) {
     const both = { kubernetes: { apiVersion: 'v1', kind: 'List', items: roles }, iam: policies.length > 1 ? policies : (policies[0] ?? null) };
     for (const note of notes) process.stderr.write(`${note}\n`);

@@ -306,6 +306,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     .description('print the minimal Kubernetes roles and IAM policy that drills need; touches nothing; by default for all drills that the platform can run')
     .option('--env <file>', 'the platform: restrict them to its account, region, tags and namespaces')
     .option('--service-account <namespace/name>', "bind the roles to this service account instead of firedrill's current identity (may be repeated)", collect, [])
+    .option('--watchdog', 'print only what the watchdog needs to undo the drills')
     .option('--set <name=value>', 'set a parameter of the drills (may be repeated)', collect, [])
     .option('--json', 'as JSON instead of YAML')
     .addOption(new Option('--only <part>', 'print only one of the two').choices(['kubernetes', 'iam']))

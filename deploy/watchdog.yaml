@@ -1,6 +1,6 @@
 # What the watchdog of a run needs in the cluster, when the environment file sets watchdog.job: an account of its own, with
 # the rights to follow the harness (the lock), to read what has to be undone, and to undo it. For the undos add what
-# `firedrill permissions <drills>` prints, bound to this account, and for AWS the role that your cluster gives it.
+# `firedrill permissions <drills> --watchdog --env <file>` prints; its IAM policy is for the AWS role that your cluster gives this account.
 #
 #   kubectl create namespace firedrill
 #   kubectl -n firedrill apply -f deploy/watchdog.yaml

@@ -40,6 +40,14 @@ export const environmentSchema = z.strictObject({
         .min(1)
         .optional()
         .describe("The roles of your groups' machines, by name; `*` matches any text. `firedrill permissions` prints `iam:PassRole` for these only"),
+      policy: z
+        .strictObject({
+          vpcs: z.array(z.string().regex(/^vpc-[0-9a-f]+$/, { error: 'give the id of a VPC, such as vpc-0a1b2c3d' })).min(1).optional().describe('The VPCs whose subnets, network ACLs, interfaces and security groups drills may change'),
+          volumeTags: tagPatterns.optional().describe('The tags of the volumes that drills may detach and attach; `*` matches any text'),
+          kmsKeys: z.array(z.string().regex(/^arn:[\w-]+:kms:[\w-]+:\d{12}:key\/[\w-]+$/, { error: 'give the ARN of a key, not an alias' })).min(1).optional().describe('The ARNs of the keys that those volumes are encrypted with'),
+        })
+        .optional()
+        .describe('Narrows the IAM policy that `firedrill permissions` prints; by default it covers the whole account and region'),
       credentials: z
         .strictObject({
           accessKeyId: z.string().min(1).describe('The id of the access key'),

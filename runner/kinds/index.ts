@@ -7,7 +7,7 @@ export { matchGroups } from './group-selection.ts';
 export { loadKinds, needsOf, withDefaults, type Kinds } from './kinds.ts';
 export { clusterOf, matchNodes, matchPods, matchWorkloads, nodeTarget, podSelects, podTarget, requireOnCluster, selectsPods, workloadTarget } from './pod-selection.ts';
 export { defineProbe, type EventFates, type Foresight, type OpenProbe, type Probe, type ProbeContext, type ProbeStream, type Prospect, type TrafficDemand, type Turn } from './probe.ts';
-export { clusterRules, followingRules, heartbeatRule, inCluster, inNamespaces, inOwnNamespace, inventoryRules, leasesOfNodes, nodeInventoryRules, ownNamespace, reachingRules } from './rbac.ts';
+export { clusterRules, followingRules, heartbeatRule, inCluster, inNamespaces, inOwnNamespace, inventoryRules, jobRule, leasesOfNodes, nodeInventoryRules, ownNamespace, reachingRules } from './rbac.ts';
 export { describeSelect, leaderOf, machinesIn, matchesLeadership, matchesNode, matchInstances, matchMachines, matchMembers, pickFrom, requireInstances, requireTargets, targetOf } from './select.ts';
 export { Strikes, type HitTarget } from './strikes.ts';
 export { standsAt, vantageSchema, type Standing } from './vantage.ts';

@@ -47,3 +47,6 @@ export function ownNamespace(environment: Pick<Environment, 'kubernetes'> | unde
 export function inCluster(apiGroup: string, resources: readonly string[], verbs: readonly string[]): RbacRule {
   return { apiGroups: [apiGroup], resources, verbs, namespaced: false };
 }
+
+/** To see whether a Job that lost a pod has given up. */
+export const jobRule: RbacRule = inNamespaces('batch', ['jobs'], ['get']);

@@ -47,7 +47,7 @@ function whatItSays(environment: Environment): unknown {
   const { aws, etcd, kubernetes, events, prometheus, reach, traffic, commands = {} } = environment;
   return {
     ...without(environment, 'requireApproval', 'signingKey', 'lock', 'watchdog', 'notify', 'reportUrl', 'opentelemetry'),
-    aws: without(aws, 'profile', 'credentials', 'passRoles'),
+    aws: without(aws, 'profile', 'credentials', 'passRoles', 'policy'),
     etcd: without(etcd, 'endpoints', 'tls', 'username', 'password'),
     kubernetes: without(kubernetes, 'kubeconfig', 'context', 'auditLog'),
     events: { ...events, nats: events?.nats?.servers, kafka: events?.kafka?.brokers },

@@ -1,10 +1,10 @@
 import { actsOf } from '../../scenarios/acts.ts';
 import type { Scenario } from '../../scenarios/schema.ts';
 import { wallsOf, type Environment, type EnvironmentPart } from '../environment/index.ts';
-import { clusterRules, followingRules, nodeInventoryRules, ownNamespace, reachingRules, type Kinds, type Permissions } from '../kinds/index.ts';
+import { clusterRules, followingRules, jobRule, nodeInventoryRules, ownNamespace, reachingRules, type Kinds, type Permissions } from '../kinds/index.ts';
 import { discoveryPermissions } from '../recovery/index.ts';
 import { allowedNamespaces, podsSeenBy } from './namespaces.ts';
-import { addHarnessRules, addStartRules, RuleSet, type ScopedRule } from './roles.ts';
+import { addHarnessRules, addStartRules, addWatchdogRules, RuleSet, type ScopedRule } from './roles.ts';
 import { asksForPods } from './target-policy.ts';
 
 /** What drills need to be allowed to do, and no more. */
@@ -69,6 +69,10 @@ export function rightsOf(scenarios: readonly Scenario[], kinds: Kinds, { looks: 
       const pods = podsSeenBy(permissions);
       if (pods === 'none' && environment && asksForPods(environment)) add({ iam: [], rbac: nodeInventoryRules }, undefined, undefined);
       if (pods !== 'none' && withLooks) add({ iam: [], rbac: followingRules, either: true }, select?.namespace, allowed);
+      // A machine or a node may have pods of any namespace.
+      const takesNodes = pods === 'all' || (pods === 'none' && environment !== undefined && asksForPods(environment));
+      if (withLooks && takesNodes) add({ iam: [], rbac: [jobRule], either: true }, undefined, undefined);
+      if (withLooks && pods === 'some') add({ iam: [], rbac: [jobRule], either: true }, select?.namespace, allowed);
       // What can be left behind must be found again when the journal is lost.
       if (undo) add({ iam: permissions.iam.length > 0 ? discoveryPermissions.iam : [], rbac: permissions.rbac ? discoveryPermissions.rbac : [], either: true }, select?.namespace, allowed);
     }
@@ -89,6 +93,21 @@ export function rightsOf(scenarios: readonly Scenario[], kinds: Kinds, { looks: 
   if (iam.size > 0) for (const action of lookActions) iam.add(action);
   if (iam.size > 0 && withLooks) iam.add('autoscaling:DescribeInstanceRefreshes');
   return { iam: [...iam].sort(), rbac: rules.all(), platforms };
+}
+
+/** What a watchdog needs: the rights of the faults and probes that leave something to undo, the lock, and its Secret. */
+export function undoRightsOf(scenarios: readonly Scenario[], kinds: Kinds, environment: Environment | undefined): Rights {
+  const left = scenarios.map((scenario) => ({
+    ...scenario,
+    faults: actsOf(scenario).filter(({ kind }) => kinds.faults[kind]!.undo !== undefined),
+    respond: [],
+    probes: Object.fromEntries(Object.entries(scenario.probes).filter(([, { kind }]) => kinds.probes[kind]!.undo !== undefined)),
+  }));
+  const rights = rightsOf(left, kinds, { looks: true, environment: environment && { ...environment, walls: undefined } });
+  const rules = new RuleSet();
+  for (const { apiGroup, resource, verbs, namespace } of rights.rbac) rules.add({ apiGroups: [apiGroup], resources: [resource], verbs, namespaced: true }, namespace === undefined ? undefined : [namespace]);
+  if (environment?.kubernetes) addWatchdogRules(rules, environment);
+  return { ...rights, rbac: rules.all() };
 }
 
 /** Whether these drills may leave something to undo. */

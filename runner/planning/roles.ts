@@ -78,6 +78,12 @@ export function addStartRules(rules: RuleSet, { lock, watchdog }: HarnessPlaces)
   if (watchdog?.job) for (const rule of watchdogRules) rules.add(rule, [watchdog.job.namespace]);
 }
 
+/** Adds what a watchdog needs for itself: to know the cluster, to watch the lock, and to use the Secret that a run made for it. */
+export function addWatchdogRules(rules: RuleSet, { lock, watchdog }: HarnessPlaces): void {
+  addHarnessRules(rules, { lock });
+  if (watchdog?.job) rules.add({ apiGroups: [''], resources: ['secrets'], verbs: ['delete', 'get', 'patch'], namespaced: true }, [watchdog.job.namespace]);
+}
+
 /** An object of the API group `rbac.authorization.k8s.io`, as `kubectl apply` takes it. */
 export interface Role {
   readonly apiVersion: string;
@@ -89,12 +95,12 @@ export interface Role {
 const apiVersion = 'rbac.authorization.k8s.io/v1';
 
 /** A ClusterRole for the cluster-wide rules, and a Role for each namespace. */
-export function rolesFor({ rbac }: { readonly rbac: readonly ScopedRule[] }): Role[] {
+export function rolesFor({ rbac }: { readonly rbac: readonly ScopedRule[] }, name = 'firedrill'): Role[] {
   const scopes = [...new Set(rbac.map(({ namespace }) => namespace))];
   return scopes.map((namespace) => ({
     apiVersion,
     kind: namespace === undefined ? 'ClusterRole' : 'Role',
-    metadata: { name: 'firedrill', ...(namespace === undefined ? {} : { namespace }) },
+    metadata: { name, ...(namespace === undefined ? {} : { namespace }) },
     rules: rbac
       .filter((rule) => rule.namespace === namespace)
       .map(({ apiGroup, resource, verbs }) => ({ apiGroups: [apiGroup], resources: [resource], verbs: [...verbs] })),

@@ -68,7 +68,7 @@ export function questionsOf(cloud: Cloud, service: string, action: string, param
   const own = tagContext(action.endsWith('Tags') ? params.list('Tag') : specified);
   const template = action === 'RunInstances' ? templateContext(cloud, params) : {};
   const launched = action === 'RunInstances' ? launchedWith(cloud, templateData(cloud, params), general) : [];
-  const direct = about.map(([type, id]) => ({ action: `ec2:${action}`, resource: arn(cloud, type, id), context: { ...general, ...own, ...template, ...attributeContext(action, params), ...tagsOf(cloud, type, id) } }));
+  const direct = about.map(([type, id]) => ({ action: `ec2:${action}`, resource: arn(cloud, type, id), context: { ...general, ...own, ...template, ...attributeContext(action, params), ...tagsOf(cloud, type, id), ...vpcOf(cloud, type) } }));
   if (specified.length === 0) return [...direct, ...launched];
   return [...direct, ...launched, { action: 'ec2:CreateTags', resource: arn(cloud, about[0]![0], '*'), context: { ...general, ...own, 'ec2:CreateAction': action } }];
 }
@@ -122,6 +122,11 @@ function attributeContext(action: string, params: Params): Context {
 function tagContext(tags: readonly Params[]): Context {
   const keys = tags.map((tag) => tag.string('Key') ?? '');
   return { ...Object.fromEntries(tags.map((tag) => [`aws:RequestTag/${tag.string('Key')}`, tag.string('Value') ?? ''])), ...(keys.length > 0 ? { 'aws:TagKeys': keys } : {}) };
+}
+
+/** The lab has one VPC. */
+function vpcOf(cloud: Cloud, type: string): Context {
+  return ['network-acl', 'network-interface', 'security-group', 'subnet'].includes(type) ? { 'ec2:Vpc': arn(cloud, 'vpc', cloud.state.vpc.id) } : {};
 }
 
 function tagsOf({ state }: Cloud, type: string, id: string): Context {

@@ -32,7 +32,7 @@ export type ResourceType =
  * - `new`: what is made by the call, and marked as ours at once
  * - `ours`: what carries our ownership tags
  * - `named`: those that the drills or the environment name
- * - `any`: those of the account and region; nothing tells them apart that we could know
+ * - `any`: those of the account and region, as far as `aws.policy` doesn't narrow them
  */
 export type Whose = 'target' | 'new' | 'ours' | 'named' | 'any';
 
@@ -84,8 +84,9 @@ export const actions: Readonly<Record<string, About>> = {
   'fis:GetExperimentTemplate': { 'experiment-template': 'named' },
   'fis:ListExperimentResolvedTargets': { experiment: 'any' },
   'fis:StartExperiment': { experiment: 'new', 'experiment-template': 'named' },
-  'fis:StopExperiment': { experiment: 'any' },
-  'fis:TagResource': { experiment: 'any' },
+  'fis:StopExperiment': { experiment: 'ours' },
+  // For the tags that an experiment is started with. Unlike EC2, FIS has no condition that limits this to creation.
+  'fis:TagResource': { experiment: 'new' },
 
   // A command is a document of AWS's own, and runs as root.
   'ssm:SendCommand': { document: 'any', instance: 'target' },

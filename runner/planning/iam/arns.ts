@@ -40,6 +40,14 @@ export function arnsOf(type: ResourceType, { region, accountId }: Pick<NonNullab
   return `arn:${partition}:ec2:${region}:${accountId}:${type}/*`;
 }
 
+/** The same, narrowed to the VPCs and keys of `aws.policy`. */
+export function narrowedArns(type: ResourceType, aws: NonNullable<Environment['aws']>): string[] {
+  const all = arnsOf(type, aws);
+  const { vpcs, kmsKeys } = aws.policy ?? {};
+  if (type === 'vpc' && vpcs) return vpcs.map((id) => all.slice(0, -1) + id);
+  return type === 'key' && kmsKeys ? kmsKeys : [all];
+}
+
 /** The ARNs of those that the drills or the environment name; of all, where a drill names none. Of roles there are only those that are named. */
 export function namedArns(type: ResourceType, scenarios: readonly Scenario[], aws: NonNullable<Environment['aws']>): string[] {
   const all = arnsOf(type, aws);

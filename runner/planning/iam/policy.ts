@@ -4,8 +4,8 @@ import type { Kinds } from '../../kinds/index.ts';
 import { ownershipTagKeys } from '../../recovery/index.ts';
 import type { Rights } from '../permissions.ts';
 import { actions, taggingActions, type ResourceType, type Whose } from './actions.ts';
-import { arnsOf, namedArns, partitionOf, serviceName, viaEc2 } from './arns.ts';
-import { targetTags, type TagCondition } from './target-tags.ts';
+import { namedArns, narrowedArns, partitionOf, serviceName, viaEc2 } from './arns.ts';
+import { conditionOn, targetTags, type TagCondition } from './target-tags.ts';
 
 type Condition = Readonly<Record<string, Readonly<Record<string, string | readonly string[]>>>>;
 
@@ -41,9 +41,10 @@ export function statementsFor({ iam }: Pick<Rights, 'iam'>, scenarios: readonly 
   for (const action of iam) {
     if (action === 'ec2:CreateTags' && !iam.includes('ec2:DeleteTags')) continue;
     const about = Object.entries(actions[action] ?? {}) as [ResourceType, Whose][];
-    for (const [whose, some] of Map.groupBy(about, ([, one]) => one)) {
+    for (const some of Map.groupBy(about, ([type, whose]) => JSON.stringify([whose, conditionOf(whose, type, aws)])).values()) {
+      const [first, whose] = some[0]!;
       const types = some.map(([type]) => type);
-      const condition = { ...conditionOf(whose), ...conditionsOfActions(action, whose, aws.region) };
+      const condition = allOf(conditionOf(whose, first, aws), conditionsOfActions(action, whose, aws.region));
       const tags = whose === 'target' ? targetTags(action, scenarios, kinds, environment) : [{}];
       const key = JSON.stringify([whose, types, condition, tags]);
       const group = groups.get(key) ?? { whose, types, actions: [], condition, tags };
@@ -52,7 +53,7 @@ export function statementsFor({ iam }: Pick<Rights, 'iam'>, scenarios: readonly 
     }
   }
   const restricted = [...groups.values()].flatMap(({ whose, types, actions: allowed, condition, tags }) => {
-    const arns = new Set(types.flatMap((type) => (whose === 'named' ? namedArns(type, scenarios, aws) : arnsOf(type, aws))));
+    const arns = new Set(types.flatMap((type) => (whose === 'named' ? namedArns(type, scenarios, aws) : narrowedArns(type, aws))));
     return arns.size === 0 ? [] : tags.map((one) => statement(sidOf(whose, types, allowed), allowed, [...arns], merged(condition, one)));
   });
   const region = { StringEquals: { 'aws:RequestedRegion': aws.region } };
@@ -88,9 +89,26 @@ const ownKeys = [...Object.values<string>(ownershipTagKeys), `${ownershipTagKeys
 /** Deleting tags without naming any deletes all, and all of none are ours. */
 const onlyOurKeys: Condition = { 'ForAllValues:StringLike': { 'aws:TagKeys': ownKeys }, Null: { 'aws:TagKeys': 'false' } };
 
-function conditionOf(whose: Whose): Condition {
+const inVpc: readonly ResourceType[] = ['network-acl', 'network-interface', 'security-group', 'subnet'];
+
+function conditionOf(whose: Whose, type: ResourceType, aws: NonNullable<Environment['aws']>): Condition {
   if (whose === 'new') return { Null: { [`aws:RequestTag/${ownershipTagKeys.run}`]: 'false' } };
-  return whose === 'ours' ? { Null: { [`aws:ResourceTag/${ownershipTagKeys.run}`]: 'false' } } : {};
+  if (whose === 'ours') return { Null: { [`aws:ResourceTag/${ownershipTagKeys.run}`]: 'false' } };
+  const { vpcs, volumeTags = {} } = aws.policy ?? {};
+  if (vpcs && inVpc.includes(type)) return { ArnLike: { 'ec2:Vpc': narrowedArns('vpc', aws) } };
+  return type === 'volume' && Object.keys(volumeTags).length > 0 ? { StringLike: conditionOn(volumeTags) } : {};
+}
+
+/** Both may use the same operator. */
+function allOf(one: Condition, other: Condition): Condition {
+  return Object.fromEntries(Object.keys({ ...one, ...other }).map((operator) => [operator, { ...one[operator], ...other[operator] }]));
+}
+
+/** The keys of `aws.policy` that would narrow these rights, and are not set. */
+export function unusedNarrowing({ iam }: Pick<Rights, 'iam'>, { aws }: Environment): string[] {
+  const open = new Set(iam.flatMap((action) => Object.entries(actions[action] ?? {}).flatMap(([type, whose]) => (whose === 'any' && action !== 'ec2:CreateTags' && action !== 'ec2:DeleteTags' ? [type] : []))));
+  const narrows = { vpcs: [...inVpc, 'vpc'], volumeTags: ['volume'], kmsKeys: ['key'] };
+  return Object.entries(narrows).flatMap(([key, types]) => (types.some((type) => open.has(type)) && !Object.hasOwn(aws?.policy ?? {}, key) ? [`aws.policy.${key}`] : []));
 }
 
 function conditionsOfActions(action: string, whose: Whose, region: string): Condition {

@@ -3,7 +3,7 @@ import type { Environment } from '../../environment/index.ts';
 import { codeOf, isDenied, type SimulatedCalls, type SimulatedRight, type World } from '../../platform/index.ts';
 import { ownershipTagKeys } from '../../recovery/index.ts';
 import { actions, taggingActions, type ResourceType, type Whose } from './actions.ts';
-import { arnsOf, partitionOf, viaEc2 } from './arns.ts';
+import { arnsOf, narrowedArns, partitionOf, viaEc2 } from './arns.ts';
 import type { Examples } from './examples.ts';
 
 export interface Simulated {
@@ -71,7 +71,8 @@ interface Question {
 function questionOn(action: string, { instanceFor, groupFor, keysFor, named }: Examples, aws: NonNullable<Environment['aws']>): Question | undefined {
   const { region, accountId } = aws;
   const about = Object.entries(actions[action] ?? {}) as [ResourceType, Whose][];
-  const context = { 'aws:RequestedRegion': region, ...(taggingActions.includes(action) || about.some(([, whose]) => whose === 'new') ? requestTags : {}) };
+  const vpc: Record<string, string> = aws.policy?.vpcs && action.startsWith('ec2:') ? { 'ec2:Vpc': narrowedArns('vpc', aws)[0]! } : {};
+  const context = { 'aws:RequestedRegion': region, ...vpc, ...(taggingActions.includes(action) || about.some(([, whose]) => whose === 'new') ? requestTags : {}) };
   if (about.length === 0) return action === 'ec2:RunInstances' ? undefined : { action, calls: { resources: ['*'], context }, on: '' };
   // What a fault makes, with its ownership tags, it will also change and delete. Experiments of FIS are alike, and so are web ACLs.
   if (about.every(([, whose]) => whose === 'ours') || /^(fis|wafv2|arc-zonal-shift):/.test(action)) {

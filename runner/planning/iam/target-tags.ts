@@ -25,7 +25,7 @@ export function targetTags(...about: Parameters<typeof targetPatterns>): TagCond
   return inOne(targetPatterns(...about).map(conditionOn));
 }
 
-function conditionOn(tags: TagPatterns): TagPatterns {
+export function conditionOn(tags: TagPatterns): TagPatterns {
   // To IAM a dollar begins a variable.
   return Object.fromEntries(Object.entries(tags).map(([key, pattern]) => [`aws:ResourceTag/${key}`, pattern.replaceAll('$', '${$}')]));
 }

@@ -36,7 +36,7 @@ describe('the rights that drills need', () => {
     for (const [kind, { permissions }] of Object.entries(kinds.faults)) {
       if (!permissions.rbac) continue;
       const wide = clusterWide(drill({ kind }));
-      assert.deepEqual(wide.filter((resource) => !['namespaces', 'nodes'].includes(resource)), ofNodes.includes(kind) ? ['pods', 'daemonsets', 'deployments', 'replicasets', 'statefulsets'] : [], kind);
+      assert.deepEqual(wide.filter((resource) => !['namespaces', 'nodes'].includes(resource)), ofNodes.includes(kind) ? ['pods', 'daemonsets', 'deployments', 'replicasets', 'statefulsets', 'jobs'] : [], kind);
     }
     for (const [kind, { needs, example }] of Object.entries(kinds.probes)) {
       if (!needs?.includes('kubernetes')) continue;

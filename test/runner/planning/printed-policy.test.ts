@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { AttachVolumeCommand, CreateLaunchTemplateCommand, CreateTagsCommand, CreateVolumeCommand, DeleteSecurityGroupCommand, DeleteTagsCommand, DescribeLaunchTemplatesCommand, EC2Client, ModifyInstanceAttributeCommand, RunInstancesCommand, StopInstancesCommand } from '@aws-sdk/client-ec2';
+import { AttachVolumeCommand, CreateLaunchTemplateCommand, CreateTagsCommand, CreateVolumeCommand, DeleteSecurityGroupCommand, DeleteTagsCommand, DescribeLaunchTemplatesCommand, DescribeSubnetsCommand, EC2Client, ModifyInstanceAttributeCommand, RunInstancesCommand, StopInstancesCommand } from '@aws-sdk/client-ec2';
 import type { PolicyDocument } from '../../../lab/aws/index.ts';
 import { realClock, type Clock } from '../../../runner/core/clock.ts';
 import { createMask } from '../../../runner/core/mask.ts';
@@ -36,7 +36,8 @@ describe('the IAM policy that is printed for an environment', () => {
 
   beforeEach(async () => {
     lab = await startAws({ policies: granted });
-    const aws = { region, accountId, endpoint: lab.endpoint, passRoles: ['machine'], credentials: { accessKeyId: 'drills', secretAccessKey: 'secret' } };
+    const { Subnets } = await lab.ec2.send(new DescribeSubnetsCommand({}));
+    const aws = { region, accountId, endpoint: lab.endpoint, passRoles: ['machine'], policy: { vpcs: [Subnets![0]!.VpcId], volumeTags: { of: 'peer-*' } }, credentials: { accessKeyId: 'drills', secretAccessKey: 'secret' } };
     environment = environmentSchema.parse({ name: 'staging', aws, optIn: { tags: { chaos: 'allowed' } }, roles: { etcd: { role: '*.etcd3' } } });
     world = connect(environment, { run: 'run-1', version: '0', clock: unpaced, mask: createMask() });
     // Who gives this template to a group needs every statement about launches.
@@ -58,7 +59,7 @@ describe('the IAM policy that is printed for an environment', () => {
     await eventually('both instances in service', () => lab.aws.status().groups.every(({ inService }) => inService === 1));
     // What has not opted in has a volume as well: nothing about it may be taken for missing.
     for (const [name, zone] of [['bank', zones[1]], ['peer-1', zones[0]]] as const) {
-      const { VolumeId } = await lab.ec2.send(new CreateVolumeCommand({ AvailabilityZone: zone, Size: 1, Encrypted: true, KmsKeyId: name }));
+      const { VolumeId } = await lab.ec2.send(new CreateVolumeCommand({ AvailabilityZone: zone, Size: 1, Encrypted: true, KmsKeyId: name, TagSpecifications: [{ ResourceType: 'volume', Tags: [{ Key: 'of', Value: name }] }] }));
       const isIn = (state: string) => async () => (await (await world.ec2()).volumes()).some(({ id, attachment, ...volume }) => id === VolumeId && [volume.state, attachment?.state].includes(state));
       await eventually('the volume', isIn('available'));
       await lab.ec2.send(new AttachVolumeCommand({ VolumeId, InstanceId: await idOf(name), Device: '/dev/xvdf' }));
@@ -142,6 +143,12 @@ describe('the IAM policy that is printed for an environment', () => {
     }
   };
   const simulates = { Effect: 'Allow', Action: 'iam:SimulatePrincipalPolicy', Resource: `arn:aws:iam::${accountId}:user/*` };
+
+  it('allows nothing in another VPC, nor on volumes with other tags', async () => {
+    const elsewhere = { ...environment, aws: { ...environment.aws!, policy: { vpcs: ['vpc-0a1b'], volumeTags: { of: 'others' } } } };
+    const missing = (await diagnose(statementsFor(rights, drills, kinds, elsewhere))).missing.join('\n');
+    for (const action of ['CreateNetworkAcl', 'ReplaceNetworkAclAssociation', 'ModifyNetworkInterfaceAttribute', 'AttachVolume', 'DetachVolume']) assert.match(missing, new RegExp(`may not ec2:${action}\\b`));
+  });
 
   it('is all that doctor asks for, and with one statement less doctor names what is missing', async function () {
     this.timeout(180_000);
