@@ -195,7 +195,7 @@ describe('an approval that a run is given', () => {
       ["a key that isn't listed", () => by('stranger'), /can't be trusted/],
       ['an unsigned approval', async () => approvalText(words), /is not signed/],
       ['a signature of another plan', () => by('first', { approves: 'plan 8-0123456789abcdef' }), /is for 8-0123456789abcdef/],
-      ['an expired approval', () => by('first', { at: '2026-11-01T09:00:00.000Z' }), /holds for 24 h/],
+      ['an expired approval', () => by('first', { at: '2026-11-01T09:00:00.000Z' }), /valid for 24 h/],
     ];
     for (const [what, text, says] of others) it(`doesn't count as the other signer: ${what}`, async () => assert.match(await said([by('second'), text()]), says));
 
