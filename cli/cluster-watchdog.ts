@@ -42,7 +42,7 @@ async function leaveToCluster(secret: SharedSecret): Promise<void> {
   try {
     await secret.goWith(job);
   } catch (error) {
-    say(`${secret.where} stays when this Job is deleted, until somebody sweeps (firedrill recover --sweep): ${messageOf(error)}`);
+    say(`${secret.where} will outlive this Job, until somebody runs firedrill recover --sweep: ${messageOf(error)}`);
   }
 }
 

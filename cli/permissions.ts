@@ -21,7 +21,7 @@ export interface PermissionsOptions {
 }
 
 const optional = 'Optional: iam:SimulatePrincipalPolicy on its own role or user, and iam:GetRole where that role has a path, let firedrill doctor check what has no dry run.';
-const tighter = 'This IAM policy is for any account and all resources, which makes it root on any instance that it may change. With --env <file> it is for the account, region and tags of an environment.';
+const tighter = 'This IAM policy is for any account and all resources, which amounts to root on any instance that it may change. With --env <file> it is restricted to the account, region and tags of an environment.';
 
 /**
  * `firedrill permissions`: the minimal Kubernetes roles and IAM policies that drills need.

@@ -164,7 +164,7 @@ function faultLines({ id, kind, when, says, targets, unobservable }: PlannedFaul
     return [name, what, [zone, node].filter(Boolean).join(', '), etcdMember === undefined ? '' : `etcd member ${etcdMember}`];
   });
   const below = [
-    ...(unobservable === undefined ? [] : sentenceLines(`whether it takes effect can't be seen from outside, so a service that a probe asks has to notice it: ${unobservable}`, columns && columns - 4)),
+    ...(unobservable === undefined ? [] : sentenceLines(`whether it takes effect can't be seen from outside, so a probed service has to notice it: ${unobservable}`, columns && columns - 4)),
     ...tableLines({ rows, spare: [[3, ''], [2, 'in']] }, columns && columns - 4).flat(),
   ];
   return [...tableLines({ rows: [[when, `${id} (${kind}): ${says}`]] }, columns).flat(), ...below.map((line) => `    ${line}`)];

@@ -73,7 +73,7 @@ export async function stop({ store, record }: { store: LockStore; record: LockRe
     }
     if (dead) {
       throw new ExpectedError(
-        `run ${record.run} on ${record.host} does not respond; undo what it has left, on that machine: firedrill recover ${quoted(record.folder)}`,
+        `run ${record.run} on ${record.host} is not responding; on that machine, undo what it left: firedrill recover ${quoted(record.folder)}`,
         exitCodes.notUndone,
       );
     }

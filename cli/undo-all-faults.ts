@@ -25,7 +25,7 @@ export async function undoAllFaults(folder: string, chosen: ChosenEnvironment, i
 
 /** @returns whether nothing is left */
 async function undoOnce(folder: string, chosen: ChosenEnvironment): Promise<boolean> {
-  if (!existsSync(join(folder, journalFileName))) throw new ExpectedError(`${folder} has no journal any more: undo by the ownership tags, with firedrill recover --sweep`);
+  if (!existsSync(join(folder, journalFileName))) throw new ExpectedError(`${folder} no longer has a journal: undo by ownership tags with firedrill recover --sweep`);
   try {
     const run = await readLeftRun(folder);
     const left = [...run.open, ...run.leftovers];

@@ -43,7 +43,7 @@ export function askOnce({ host, port = 80, method, path, headers = {}, body = ''
   socket.on('close', () => {
     const answer = answerIn(Buffer.concat(chunks), 'closed');
     if (answer) resolve(answer);
-    else reject(new Error('the connection was closed before the answer was whole'));
+    else reject(new Error('the connection was closed before the answer was complete'));
   });
   socket.write(`${method} ${path} HTTP/1.0\r\n${lines.join('')}\r\n${body}`);
   return promise;

@@ -113,7 +113,7 @@ function templateKey(kind: string): string {
 
 function about(root: Part, name: string): Pick<Experiment, 'name' | 'title' | 'why' | 'tags' | 'probes'> {
   for (const key of ['apiVersion', 'kind']) root.take(key);
-  return { name, title: `What ${name} of Chaos Mesh breaks`, why: 'To see that it recovers.', tags: [], probes: [] };
+  return { name, title: `Chaos Mesh experiment ${name}`, why: 'To see that it recovers.', tags: [], probes: [] };
 }
 
 /** The pods that it selects, or why they can't be selected. A selection that is only partly expressed would hit other pods. */

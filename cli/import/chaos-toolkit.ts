@@ -64,7 +64,7 @@ export function fromChaosToolkit(root: Part): Experiment {
     const ended = ends[part.at('provider').text('func') ?? ''];
     if (part.text('type') !== 'action') part.leave("a drill's probes run continuously, not at one step");
     else if (ended !== undefined) {
-      part.leave(`firedrill undoes ${ended} by itself, at this time`);
+      part.leave(`firedrill undoes ${ended} automatically at this point`);
       for (const [index, step] of faults.entries()) if (step.piece.kind === ended) faults[index] = { lastsMs: atMs - step.atMs, ...step };
     } else {
       const piece = actionOf(part.at('provider'), remarks);

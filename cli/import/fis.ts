@@ -67,7 +67,7 @@ export function fromFis(root: Part, name = 'fis-experiment'): Experiment {
   if (root.text('experimentOptions', 'accountTargeting') === 'multi-account') root.leave('a drill targets one account', 'experimentOptions', 'accountTargeting');
   for (const { part } of root.items('stopConditions')) {
     if (part.at('source').value === 'none') part.take();
-    else part.leave('specify under abort which probe may fail, and for how long, before the drill is aborted');
+    else part.leave('use abort instead: name a probe, and how long it may fail');
   }
   const all = new Map(root.items('actions').map(({ key, part }) => [key, part]));
   const remarks = new Set<string>();

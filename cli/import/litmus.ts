@@ -155,7 +155,7 @@ export function fromLitmus(root: Part): Experiment {
     if (areKnown) atMs += lastsMs + 2 * rampMs;
     probes.push(...part.items('spec', 'probe').flatMap((one) => probeOf(one.part)));
   }
-  return { name, title: `What ${name} of LitmusChaos breaks`, why: 'To see that it recovers.', tags: [], faults: found, probes, remarks: [...remarks] };
+  return { name, title: `LitmusChaos experiment ${name}`, why: 'To see that it recovers.', tags: [], faults: found, probes, remarks: [...remarks] };
 }
 
 function pieceOf(called: string, fault: Fault | undefined, root: Part, told: Told): Carried {

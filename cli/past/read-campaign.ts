@@ -8,7 +8,7 @@ import { readRecord } from '../gate/record.ts';
 export function readCampaign(out: string, folder: string): ListedCampaign | undefined {
   const has = (file: string): boolean => existsSync(join(out, folder, file));
   const page = has('report.html') ? 'report.html' : null;
-  if (has('day.ndjson')) return { kind: 'game day', folder, says: page ? 'its report has the minutes of the day' : 'under way, or killed before its report was written', page };
+  if (has('day.ndjson')) return { kind: 'game day', folder, says: page ? 'the minutes are in its report' : 'under way, or killed before its report was written', page };
   if (has('gate.json')) return { kind: 'gate', folder, says: saysGate(out, folder), page };
   // A gate writes its record at its end.
   return /^\d{8}T\d{6}Z-gate-[0-9a-f]{4}$/.test(folder) ? { kind: 'gate', folder, says: 'under way, or killed', page } : undefined;

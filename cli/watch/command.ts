@@ -149,6 +149,6 @@ async function folderOf(run: string | undefined, out: string): Promise<string> {
     return resolve(out, newest);
   }
   const found = [resolve(run), resolve(out, run)].find((folder) => existsSync(join(folder, journalFileName)));
-  if (found === undefined) throw new ExpectedError(`there is no run ${run}, either as a folder with a ${journalFileName} or in ${out}`);
+  if (found === undefined) throw new ExpectedError(`there is no run ${run}: it is not in ${out}, and is not a folder with a ${journalFileName}`);
   return found;
 }

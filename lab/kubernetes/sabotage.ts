@@ -7,7 +7,7 @@ export const specimenSabotages = {
   'mesh-one-line': 'requests queue behind those that linkerd delays',
   'gateway-single-replica': 'the API gateway has one replica',
   'consumer-acks-early': 'consumers acknowledge events before they have processed them',
-  'consumer-retries-forever': 'consumers retry an event that they cannot process for ever, and all other events wait',
+  'consumer-retries-forever': 'consumers endlessly retry an event that they cannot process, and all other events wait',
   'broker-unreplicated': 'each stream of events is stored on only one broker',
 } as const;
 

@@ -130,7 +130,7 @@ done
 /** Makes the world's own view of the file system: its `/run`, its volumes' disk, its resolver settings. */
 export async function arrangeMounts(folders: WorldFolders): Promise<void> {
   if (!lstatSync('/etc/resolv.conf', { throwIfNoEntry: false })) {
-    throw new Error('/etc/resolv.conf does not exist, and the lab needs it as the place for its own: create an empty file');
+    throw new Error('/etc/resolv.conf does not exist, and the lab needs it as a mount point for its own: create an empty file');
   }
   const env = {
     PATH: process.env.PATH ?? '/usr/sbin:/usr/bin:/sbin:/bin',

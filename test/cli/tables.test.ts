@@ -101,7 +101,7 @@ describe('what commands print', () => {
     const { plan } = runs.find(({ run: { drill } }) => drill === 'node-loss')!;
     const faults = plan!.faults.map((fault) => ({ ...fault, unobservable: 'no pod there has a shell' }));
     const told = planText(sampleScenario(), environmentSchema.parse({ name: 'staging' }), { plan: { ...plan!, faults }, refusals: [] }, { columns: undefined });
-    assert.match(told, /^ +whether it takes effect can't be seen from outside, so a service that a probe asks has to notice it: no pod there has a shell$/m);
+    assert.match(told, /^ +whether it takes effect can't be seen from outside, so a probed service has to notice it: no pod there has a shell$/m);
   });
 
   it('has a line for each run where it goes into a pipe', () => {

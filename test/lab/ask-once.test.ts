@@ -31,7 +31,7 @@ describe("the lab's question over a connection of its own", () => {
   });
 
   it('takes nothing for an answer that breaks off, is none, or does not come', async () => {
-    for (const [said, why] of [['HTTP/1.1 200 OK\r\ncontent-length: 5\r\n\r\nhalf', /before the answer was whole/], ['hello', /before the answer was whole/], [undefined, /does not answer within 200 ms/]] as const) {
+    for (const [said, why] of [['HTTP/1.1 200 OK\r\ncontent-length: 5\r\n\r\nhalf', /before the answer was complete/], ['hello', /before the answer was complete/], [undefined, /does not answer within 200 ms/]] as const) {
       const port = await listening(createServer((socket) => void (said !== undefined && socket.end(said))));
       await rejects(ask(port), why);
       server?.close();

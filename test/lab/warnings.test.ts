@@ -18,7 +18,7 @@ describe('a lab that is up warns', () => {
 
   it('of a wall that no drill watches, where its machines have no SSH server', () => {
     const [said, ...more] = warningsOf({ ...whole, events: false, sshd: null });
-    assert.match(said!, /^warning: no drill watches the wall around the vault: .* root .* sshd and ssh-keygen/);
+    assert.match(said!, /^warning: no drill watches the wall around the vault: .* root, with sshd and ssh-keygen/);
     assert.deepEqual(more, []);
     assert.deepEqual(warningsOf({ ...whole, specimen: false, events: false, sshd: null }), [], 'it has no vault');
   });

@@ -30,7 +30,7 @@ export const feed = ({ mesh, events }: Surroundings): Service => {
     const { headers: context } = asked;
     const answers = await Promise.all(['accounts', 'cards'].map((service) => mesh.call(service, { path: `/${service}/${account}`, context })));
     const bad = answers.find(({ status }) => status !== 200);
-    if (bad) return refused(502, `one of accounts and cards answered ${bad.status}`);
+    if (bad) return refused(502, `accounts or cards answered ${bad.status}`);
     const [{ balancePence }, own] = answers.map(jsonOf) as [Account, Card[]];
     const paid = heard.flatMap(({ account: from, amountPence }) => (from === account ? [{ kind: 'payment', amountPence }] : []));
     return ok({ account, items: [{ kind: 'balance', balancePence }, ...own.map(({ lastFour, state }) => ({ kind: 'card', lastFour, state })), ...paid] });
