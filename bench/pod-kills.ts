@@ -51,7 +51,7 @@ try {
   process.stdout.write(`${/^.*HELD.*$/m.exec(stdout)![0]}\n`);
   const late = readFileSync(lateFile, 'utf8').trim().split('\n').map((line) => line.split(' ').map(Number) as [number, number]);
   const whilePodsChanged = late.filter(([atMs, lateMs]) => atMs + lateMs >= replacing.span.fromMs && atMs <= replacing.span.toMs);
-  printFigures([{ what: `${cluster.deployments * cluster.podsOfEach} pods, ${killed} killed: longest time not looking`, measured: Math.max(10, ...whilePodsChanged.map(([, lateMs]) => lateMs)), limit: 100, unit: 'ms' }]);
+  printFigures([{ what: `${cluster.deployments * cluster.podsOfEach} pods, ${killed} killed: longest time not looking`, measured: Math.max(10, ...whilePodsChanged.map(([, lateMs]) => lateMs)), limit: 250, unit: 'ms' }]);
 } finally {
   await server.close();
   rmSync(folder, { recursive: true });

@@ -62,10 +62,10 @@ const onlyWithAll: Readonly<Record<string, readonly string[]>> = {
     'ci-change-templates', 'ci-templates', 'clock-skew', 'contributing', 'disk-fill', 'faults-by-every-way', 'given-up-services', 'kubernetes-resize', 'kubernetes-weather', 'lab-aws-cli', 'late-aws',
     'network-slow', 'own-kernel-ways', 'pressure', 'process-kill', 'service-stop', 'specimen-mesh', 'specimen-programs',
   ],
-  'test/in-lab': ['approval', 'bad-weather', 'disk-full', 'during', 'etcd-lies', 'kill-at-every-step', 'killed-runs', 'lab', 'lab-life', 'lab-network', 'machine-ways', 'open-limits', 'prometheus', 'sweep'],
+  'test/in-lab': ['approval', 'bad-weather', 'disk-full', 'during', 'etcd-lies', 'init', 'kill-at-every-step', 'killed-runs', 'lab', 'lab-life', 'lab-network', 'machine-ways', 'open-limits', 'prometheus', 'sweep'],
   'test/in-cluster': [
     'audit-trail', 'cpu-throttle', 'during', 'emit', 'forecast', 'gameday', 'gate', 'kubernetes-assets', 'kubernetes-bad-weather', 'kubernetes-faults', 'kubernetes-kill-at-every-step',
-    'kubernetes-kubectl', 'kubernetes-lab', 'kubernetes-permissions', 'kubernetes-watchdog-job', 'resource-limits', 'restricted-namespaces', 'schedule', 'secrets',
+    'kubernetes-kubectl', 'kubernetes-lab', 'kubernetes-permissions', 'kubernetes-watchdog-job', 'node-ways', 'resource-limits', 'restricted-namespaces', 'schedule', 'secrets',
     'static-pods', 'sweep-kubernetes',
   ],
 };
