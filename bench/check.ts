@@ -50,7 +50,7 @@ function ofRegisters(): Case {
     return path;
   });
   const each = logs / rounds;
-  return measured(`a log of a register, ${logs} of them`, (round) => paths.slice(round * each, (round + 1) * each).map((path) => [main, 'check', path]), { says: 'on one key', limit: 2 });
+  return measured(`a log of a register, ${logs} of them`, (round) => paths.slice(round * each, (round + 1) * each).map((path) => [main, 'check', path]), { says: 'on 1 key', limit: 2 });
 }
 
 function run({ what, words, status, says, cpuMs, wallMs }: Case, round: number): void {

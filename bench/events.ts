@@ -5,6 +5,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { journalWords } from '../reports/words/journal.ts';
 import { keepHeapSmall } from '../runner/core/heap.ts';
 import { createMask } from '../runner/core/mask.ts';
 import { realClock as clock } from '../runner/core/clock.ts';
@@ -45,6 +46,7 @@ async function measure(servers: string): Promise<Cost> {
   const kinds = await loadKinds();
   const events = { kind: 'events', ...kinds.probes['events']!.schema.parse({ topic: 'bench.events', rate: `${perSecond}/s`, keys: 100 }) };
   const watching = await startWatching({
+    words: journalWords,
     scenario: { faults: [], probes: { events } } as unknown as Scenario,
     plan: { faults: [], zones: {}, quorum: null, blastRadius: { instances: 0, zonesLost: [], etcdMembersDown: 0 } },
     world, kinds, journal, clock,

@@ -5,6 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { journalWords } from '../reports/words/journal.ts';
 import { connect } from '../runner/platform/clients/connect.ts';
 import { realClock } from '../runner/core/clock.ts';
 import { environmentSchema } from '../runner/environment/environment.ts';
@@ -49,6 +50,7 @@ async function measure(via: 'any' | 'each', urls: readonly string[]): Promise<Co
   const world = connect(environment, { run: 'bench', version: 'bench', clock: realClock, mask: createMask() });
   const probes = { writes: { kind: 'etcd-write', every: everyMs, timeout: 1_000, via, hedge: 200 } };
   const watching = await startWatching({
+    words: journalWords,
     scenario: { faults: [], probes } as unknown as Scenario,
     plan: { faults: [], zones: {}, quorum: null, blastRadius: { instances: 0, zonesLost: [], etcdMembersDown: 0 } },
     world,

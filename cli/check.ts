@@ -1,5 +1,8 @@
+import { operationLines } from '../reports/words/consistency.ts';
+import { findingInWords } from '../reports/words/findings.ts';
 import { budgetOf, checkEtcd, judgePlain, readHistory, type Budget, type Finding, type ReadHistory } from '../runner/consistency/index.ts';
 import { exitCodes, ExpectedError, messageOf, realClock, writeNamedFile, type ExitCode } from '../runner/core/index.ts';
+import type { JudgedFinding } from '../runner/judging/index.ts';
 import { givenDuration } from './given-duration.ts';
 import { visibleLines } from './visible-lines.ts';
 
@@ -21,7 +24,7 @@ export interface CheckOptions {
  */
 export async function checkCommand(path: string, options: CheckOptions): Promise<ExitCode> {
   const budget = budgetOf(realClock, givenDuration('--within', options.within), parseSize(options.memory));
-  const findings = judge(path, await readHistory(path, options.format, budget), options, budget);
+  const findings = judge(path, await readHistory(path, options.format, budget), options, budget).map(findingInWords);
   const broken = findings.find(({ counterexample }) => counterexample);
   if (options.json === true) process.stdout.write(`${JSON.stringify({ history: path, verdict: overall(findings), findings }, null, 2)}\n`);
   else process.stdout.write(`${visibleLines(textOf(findings))}\n`);
@@ -34,7 +37,7 @@ export async function checkCommand(path: string, options: CheckOptions): Promise
 }
 
 function judge(path: string, read: ReadHistory, { model, initial }: CheckOptions, budget: Budget): readonly Finding[] {
-  if (read.kind === 'unknown') return [{ check: 'linearizability', verdict: 'unknown', says: read.why }];
+  if (read.kind === 'unknown') return [{ check: 'linearizability', verdict: 'unknown', basis: read.why }];
   if (read.kind === 'etcd') {
     if (model !== undefined && model !== 'etcd') throw new ExpectedError(`${path} is a history of etcd; --model ${model} is for one without revisions`);
     if (initial !== undefined) throw new ExpectedError(`${path} is a history of etcd, which records its initial state; omit --initial`);
@@ -45,22 +48,17 @@ function judge(path: string, read: ReadHistory, { model, initial }: CheckOptions
 }
 
 /** A check with no data (no watches, no leases) doesn't change the verdict of the others. */
-function overall(findings: readonly Finding[]): Finding['verdict'] {
+function overall(findings: readonly JudgedFinding[]): Finding['verdict'] {
   if (findings.some(({ verdict }) => verdict === 'broken')) return 'broken';
   return findings[0]!.verdict;
 }
 
-function textOf(findings: readonly Finding[]): string {
+function textOf(findings: readonly JudgedFinding[]): string {
   const words = { held: 'held', broken: 'BROKEN', unknown: 'unknown' } as const;
   const lines: string[] = [];
   for (const { counterexample } of findings) {
     if (!counterexample) continue;
-    lines.push(counterexample.says);
-    for (const { client, callMs, returnMs, text, impossible, line } of counterexample.operations) {
-      const when = returnMs === null ? `${callMs} …` : `${callMs} … ${returnMs}`;
-      lines.push(`  ${impossible ? '>' : ' '} client ${client}  ${when}  ${text}${line > 0 ? `  (line ${line})` : ''}`);
-    }
-    lines.push('');
+    lines.push(counterexample.says, ...operationLines(counterexample).map((line) => `  ${line}`), '');
   }
   const answer = { held: 'linearizable', broken: 'not linearizable', unknown: 'unknown' }[findings[0]!.verdict];
   lines.push(...findings.map(({ check, verdict, says }) => `${words[verdict].padEnd(8)} ${check}: ${says}`), answer);

@@ -1,5 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { expectationInWords } from '../reports/words/slos.ts';
 import { counterpartsOf, expectedOf, summaryOf, type RunSummary } from '../runner/campaigns/index.ts';
 import type { Counterpart, Expectation } from '../runner/core/index.ts';
 import type { Environment } from '../runner/environment/index.ts';
@@ -30,7 +31,7 @@ export function earlierRunsOf({ scenario, out }: Pick<Drill, 'scenario' | 'out'>
 
 /** The expected results of a drill's SLOs: from its earlier runs on this platform, or from the plan if there are none. */
 export function expectationsFor({ scenario, environment, kinds, out }: Drill, earlier = earlierRunsOf({ scenario, out })): (prepared: Prepared) => Promise<readonly Expectation[]> {
-  return async (prepared) => expectedOf({ scenario, environment, ...platformOf(environment, prepared), plan: prepared.plan, fromPlan: foresee(scenario, kinds, prepared) }, await earlier());
+  return async (prepared) => expectedOf({ scenario, environment, ...platformOf(environment, prepared), plan: prepared.plan, fromPlan: foresee(scenario, kinds, prepared) }, await earlier()).map(expectationInWords);
 }
 
 /** Earlier runs that show what its responses are worth. Nothing is read for a drill without responses. */

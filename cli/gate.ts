@@ -1,4 +1,5 @@
 import { gateJunit } from '../reports/gate/junit.ts';
+import { gateInWords } from '../reports/words/gate.ts';
 import { calledForBy, checkPaths, compareWith, conclude, drive, parseShard, requireEnoughRuns, shardOf, taggedWith, type Baseline, type Driven, type GateDrill, type GateResult } from '../runner/campaigns/index.ts';
 import { ExpectedError, randomSeed, realClock, writeNamedFile } from '../runner/core/index.ts';
 import { loadKinds, type Kinds } from '../runner/kinds/index.ts';
@@ -139,7 +140,7 @@ async function run({ chosen, drills, baseline, withinMs }: Prepared, platforms: 
   const comparison = baseline ? compareWith(baseline.baseline, baseline.source, gateDrills, driven.runs) : null;
   const result: GateResult = {
     schemaVersion: 1, gate, suite: suite.name, firedrillVersion: version(), startedAt, tookMs: realClock.now() - startMs,
-    ...conclude(driven, comparison), runs: driven.runs, notRun: driven.notRun, notWhole: driven.notWhole, comparison,
+    ...gateInWords(driven, conclude(driven, comparison), comparison),
   };
   const record = folder === undefined ? [] : [writeRecord(folder, result, baselinePath)];
   output.end(result, [...record, ...(junit === undefined ? [] : [junit])]);

@@ -1,4 +1,5 @@
-import { lacksOf, lackText } from '../runner/campaigns/index.ts';
+import { lackText } from '../reports/words/gate.ts';
+import { lacksOf } from '../runner/campaigns/index.ts';
 import { exitCodes, ExpectedError, realClock, Refused } from '../runner/core/index.ts';
 import { discover } from '../runner/planning/index.ts';
 import { connect, otherPlatform } from '../runner/platform/index.ts';

@@ -1,3 +1,4 @@
+import { journalWords } from '../reports/words/journal.ts';
 import { noticeWords } from '../reports/words/notices.ts';
 import { inWords } from '../reports/words/report.ts';
 import type { Host } from '../runner/execution/index.ts';
@@ -7,5 +8,5 @@ import { version } from './version.js';
 
 /** This program, and the process that it runs in. */
 export function thisHost(): Host {
-  return { version: version(), variables: process.env, mask, ownPlace: ownPlace(process.env), inWords, noticeWords };
+  return { version: version(), variables: process.env, mask, ownPlace: ownPlace(process.env), inWords, noticeWords, journalWords };
 }

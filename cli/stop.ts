@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
+import { ActNames } from '../reports/words/act-names.ts';
 import { exitCodes, ExpectedError, realClock, type ExitCode } from '../runner/core/index.ts';
 import { journalFileName, readJournal } from '../runner/journal/index.ts';
 import { askToStop, endsAt, isAlive, NotBegun, whyNot, type LockRecord, type LockStore } from '../runner/recovery/index.ts';
 import { quoted } from '../scenarios/shell.ts';
-import { ActNames } from './act-names.ts';
 import { heldLocks, withStores, type LockOptions } from './lock-stores.ts';
 import { ownRuns } from './own-runs.ts';
 import { journalNotOurs, readRun, recoverRun, tellNotBegun } from './recover.ts';

@@ -59,14 +59,6 @@ export function formatDuration(durationMs: Milliseconds): string {
   return durationMs > 1_000 ? `${decimal(durationMs / 1_000)}s` : `${decimal(durationMs)}ms`;
 }
 
-/** The time left, as a countdown shows it: `12:05`, `1:00:00`. */
-export function formatTimeLeft(durationMs: Milliseconds): string {
-  const seconds = Math.ceil(durationMs / 1_000);
-  const two = (value: number): string => String(value).padStart(2, '0');
-  const minutes = Math.floor(seconds / 60);
-  return minutes < 60 ? `${minutes}:${two(seconds % 60)}` : `${Math.floor(minutes / 60)}:${two(minutes % 60)}:${two(seconds % 60)}`;
-}
-
 /** Without an exponent, and without the noise of binary fractions. */
 function decimal(value: number): string {
   return value.toFixed(6).replace(/\.?0+$/, '');

@@ -59,11 +59,16 @@ export const ROOMS = [
 /** The one place where each unit is put into words, and what the door of core calls them. Reports import the files: some run in a browser. */
 const UNITS = {
   files: ['durations', 'figures', 'counts', 'lists'].map((name) => `runner/core/${name}.ts`),
-  names: ['time', 'measuredTime', 'count', 'percent', 'listed', 'listedInProse'],
+  names: ['time', 'roughTime', 'clockTime', 'measuredTime', 'formatDuration', 'count', 'percent', 'listed', 'listedInProse'],
 };
 
-/** Rooms that deal in facts only. */
-const WORDLESS = ['judging', 'notifying'];
+/** Folders that deal in the facts of runs, or only pass their words on. A schedule's own messages are about slots, not about a run. */
+const WORDLESS = [
+  ...['journal', 'consistency', 'judging', 'notifying', 'execution'].map((room) => `runner/${room}/`),
+  ...['gate', 'gameday', 'past', 'evidence', 'statistics'].map((part) => `runner/campaigns/${part}/`),
+  'cli/live/',
+  'cli/gameday/',
+];
 
 /** What cli/main.js imports before anything else is loaded: a door would bring its whole room. */
 const BEFORE_ALL = 'runner/core/own-folder.js';
@@ -120,8 +125,9 @@ function judge(path: string, found: Import, dependencies: string[]): string | un
     return `${from}/ may import ${allowed}, not ${target}: ${rule.why}`;
   }
   if (from === 'reports' && UNITS.files.includes(target)) return undefined;
-  const unit = WORDLESS.includes(roomOf(path) ?? '') && roomOf(target) === 'core' ? found.names?.find((name) => UNITS.names.includes(name)) : undefined;
-  if (unit) return `${roomOf(path)}/ may not import ${unit}: it yields facts, with codes and figures, and only reports/words makes sentences about a run`;
+  const wordless = WORDLESS.find((folder) => path.startsWith(folder));
+  const unit = wordless && (roomOf(target) === 'core' || to === 'scenarios') ? found.names?.find((name) => UNITS.names.includes(name)) : undefined;
+  if (unit) return `${wordless} may not import ${unit}: it yields facts, with codes and figures, and only reports/words makes sentences about a run`;
   if (from === 'reports' && to !== from && !found.typeOnly) return `reports/ may only "import type" from ${target}: ${rule.why}`;
   if (from === 'cli' && to === 'lab') return judgeLab(target, found);
   return to === 'runner' ? judgeRooms(path, target) : undefined;

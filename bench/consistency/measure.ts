@@ -101,7 +101,7 @@ try {
   const readFrom = cpu();
   const found = await readHistory(path, 'auto', noLimit);
   const readCpuMs = cpu() - readFrom;
-  if (found.kind === 'unknown') throw new Error(found.why);
+  if (found.kind === 'unknown') throw new Error(found.why.code);
   const cpuFrom = cpu();
   const wallFrom = performance.now();
   const [finding] = found.kind === 'etcd' ? checkEtcd(found.history, noLimit) : [judgePlain(found.operations, found.usual, noLimit)];
@@ -112,7 +112,7 @@ try {
     wallMs: performance.now() - wallFrom,
     readCpuMs,
     memoryMB: process.resourceUsage().maxRSS / 1_024,
-    open: Number(/(\d+) more whose/.exec(finding!.says)?.[1] ?? 0),
+    open: finding!.basis.code === 'linearizable' ? (finding!.basis.open ?? 0) : 0,
   };
   process.stdout.write(JSON.stringify(measured));
 } finally {

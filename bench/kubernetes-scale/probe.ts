@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { journalWords } from '../../reports/words/journal.ts';
 import { realClock } from '../../runner/core/clock.ts';
 import { keepHeapSmall } from '../../runner/core/heap.ts';
 import { createMask } from '../../runner/core/mask.ts';
@@ -50,6 +51,7 @@ export async function measureProbe(kubeconfig: string, measureMs: number): Promi
   const startMs = performance.now();
   const probes = { pods: { kind: 'pods-ready', every: 500, timeout: 3_000, atLeast: '99%' } };
   const watching = await startWatching({
+    words: journalWords,
     scenario: { faults: [], probes } as unknown as Scenario,
     plan: { faults: [], zones: {}, quorum: null, blastRadius: { instances: 0, zonesLost: [], etcdMembersDown: 0 } },
     world: { ...world, kubernetes: async () => ({ ...client, connection }) },

@@ -4,7 +4,6 @@ import { existsSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
 import { z } from 'zod';
 import { ExpectedError, maskForProgram, messageOf, time } from '../../runner/core/index.ts';
-import { outputMark } from '../../runner/judging/index.ts';
 import { defineFault, type Fault } from '../../runner/kinds/index.ts';
 import { exitNumber } from '../child.ts';
 import { findProgram } from '../find-program.ts';
@@ -52,7 +51,7 @@ export function followCommand(words: readonly string[], text: string, { output, 
     say(`steady; now running: ${text}`);
     child = start(words, [input, output, errors].every((one) => one.isTTY));
     let lines = 0;
-    const hear = lineReader((line) => void ((lines += 1) <= mostLines && note(`${outputMark}${given.text(mask.text(line)).slice(0, 300)}`)));
+    const hear = lineReader((line) => void ((lines += 1) <= mostLines && note(given.text(mask.text(line)).slice(0, 300))));
     child.stdout?.on('data', (chunk: Buffer) => (output.write(chunk), hear(chunk)));
     child.stderr?.on('data', (chunk: Buffer) => (errors.write(chunk), hear(chunk)));
     try {
@@ -63,7 +62,7 @@ export function followCommand(words: readonly string[], text: string, { output, 
     } finally {
       child = undefined;
     }
-    if (lines > mostLines) note(`${outputMark}… and ${lines - mostLines} more lines`);
+    if (lines > mostLines) note(`… and ${lines - mostLines} more lines`);
     said = `it ended with ${exitCode} after ${time(performance.now() - startMs)}`;
     say(`${said}; watching until everything is steady again`);
   };
@@ -75,7 +74,7 @@ export function followCommand(words: readonly string[], text: string, { output, 
     selects: [],
     permissions: { iam: [] },
     plan: async () => ({ targets: [], says: text, undo: null, waitsMs: longestMs, objections: [] }),
-    inject: (_plan, { note }) => run(note),
+    inject: (_plan, { note, output: record = note }) => run(record),
     observe: async () => [{ id: 'command', took: exitCode !== undefined, says: said, ...(exitCode === undefined ? {} : { exitCode }) }],
   });
   return {

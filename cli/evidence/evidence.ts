@@ -2,6 +2,7 @@ import { existsSync, lstatSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { loadFormats } from '../../reports/format.ts';
 import { dayHtml } from '../../reports/gameday/html.ts';
+import { dayInWords } from '../../reports/words/day-minutes.ts';
 import { dayFileName, evidenceOf, heldDay, judgeDay, readDay, testedRun, type Evidence, type HeldDay, type TestedRun } from '../../runner/campaigns/index.ts';
 import { count, exitCodes, ExpectedError, messageOf, realClock, type ExitCode } from '../../runner/core/index.ts';
 import { platformKey } from '../../runner/environment/index.ts';
@@ -104,7 +105,7 @@ async function addDays(sources: readonly string[], isWanted: (day: HeldDay) => b
       countOnce(day.day, basename(source));
       if (!isWanted(day)) continue;
       // The findings that people filled in are only in report.md.
-      await folder.add(source, day.day, dayHtml(judged), (file) => file === 'report.md' || (journals && /^day\.(?:ndjson|\d+\.sig)$/.test(file)));
+      await folder.add(source, day.day, dayHtml(dayInWords(judged)), (file) => file === 'report.md' || (journals && /^day\.(?:ndjson|\d+\.sig)$/.test(file)));
       days.push(day);
     } catch (error) {
       if (!(error instanceof ExpectedError)) throw error;

@@ -1,3 +1,4 @@
+import { decisionLine } from '../../reports/words/day-lines.ts';
 import { isGo, readName, readSaying, type Answer, type Asked, type DayJournal } from '../../runner/campaigns/index.ts';
 import type { Conversation } from './conversation.ts';
 import { keysText, nearestKey, readKey, type Key, type Pressed } from './keys.ts';
@@ -60,7 +61,7 @@ export async function askGo(input: AskGoInput): Promise<boolean | undefined> {
   }
   const go = isGo(answers);
   await journal.append('decision', { step, about, go, by: 'people' });
-  conversation.say(`${go ? 'Go' : 'No-go'}: ${answers.map(({ who, go: said, why }) => `${who} says ${said ? 'go' : 'no-go'}${why === '' ? '' : ` (${why})`}`).join(', ')}`);
+  conversation.say(decisionLine(go, answers));
   return go;
 }
 

@@ -1,4 +1,7 @@
-import { afterDrill, announcementText, dayText, judgeDay, pauseLeftMs, progressOf, type DayBodies, type DayEntry, type DayJournal, type PlannedDrill, type SkippedFor } from '../../runner/campaigns/index.ts';
+import { announcementText } from '../../reports/words/announcement.ts';
+import { countdownLine, drillEndLine, restoredLine, whyFinished } from '../../reports/words/day-lines.ts';
+import { dayInWords, killedMeanwhile } from '../../reports/words/day-minutes.ts';
+import { afterDrill, judgeDay, pauseLeftMs, progressOf, type DayBodies, type DayEntry, type DayJournal, type PlannedDrill, type SkippedFor } from '../../runner/campaigns/index.ts';
 import { exitCodes, messageOf } from '../../runner/core/index.ts';
 import { outsideHours } from '../../runner/planning/index.ts';
 import { NobodyThere } from './ask-go.ts';
@@ -49,7 +52,7 @@ export async function conduct(input: ConductInput): Promise<void> {
 async function noteRestored({ journal, drills, conversation }: ConductInput): Promise<void> {
   for (const restored of await restoredSince(journal.entries, drills.judged)) {
     await journal.append('drill.restored', restored);
-    conversation.say(`Nothing is broken any more by run ${restored.run.id}`);
+    conversation.say(restoredLine(restored.run.id));
   }
 }
 
@@ -86,16 +89,10 @@ class Day {
     }
     for (;;) {
       const step = await this.#takenUpAgain();
-      if (step === undefined) return { outcome: 'finished', reason: this.#allDone() };
+      if (step === undefined) return { outcome: 'finished', reason: whyFinished(judgeDay(journal.entries)) };
       const end = await this.#step(step);
       if (end) return end;
     }
-  }
-
-  /** What was cut off has been tried, and has shown nothing. */
-  #allDone(): string {
-    const died = judgeDay(this.#input.journal.entries).drills.filter(({ state }) => state === 'died').map(({ planned }) => `“${planned.title}”`);
-    return died.length === 0 ? 'all that was planned has been done' : `nothing is left to do, but ${died.join(' and ')} ${died.length === 1 ? 'was' : 'were'} cut off, and nobody watched to the end`;
   }
 
   async #step(step: number): Promise<End | undefined> {
@@ -111,7 +108,7 @@ class Day {
   /** When all else is done: which of the drills that were a no-go is run after all; undefined for none. */
   async #takenUpAgain(): Promise<number | undefined> {
     const { journal, conversation, unattended } = this.#input;
-    const drills = judgeDay(journal.entries).drills.filter(({ skippedFor, state }) => state === 'skipped' && skippedFor === 'no-go');
+    const drills = dayInWords(judgeDay(journal.entries)).drills.filter(({ skippedFor, state }) => state === 'skipped' && skippedFor === 'no-go');
     if (drills.length === 0 || unattended) return undefined;
     this.#people.isAt(null);
     conversation.say(`\nNot run so far:\n${drills.map(({ number, planned, why }) => ` ${String(number).padStart(2)}. ${planned.title}: ${why}`).join('\n')}`);
@@ -120,7 +117,7 @@ class Day {
       if (typed === '') return undefined;
       const chosen = drills.find(({ number }) => String(number) === typed);
       if (chosen) return this.#started.steps.indexOf(chosen.planned);
-      conversation.say(`Type ${drills.map(({ number }) => number).join(' or ')}, or only Enter`);
+      conversation.say(`Type ${drills.map(({ number }) => number).join(' or ')}, or just press Enter`);
     }
   }
 
@@ -145,7 +142,7 @@ class Day {
     const { journal, conversation, drills, clock } = this.#input;
     const people = this.#people;
     const all = this.#started.steps.flatMap((one, index) => (one.kind === 'drill' ? [index] : []));
-    conversation.say(`\nDrill ${all.indexOf(step) + 1} of ${all.length}: ${drill.title} (${drill.drill}, seed ${drill.seed})\nLooking at what would be hit, and whether that is safe …`);
+    conversation.say(`\nDrill ${all.indexOf(step) + 1} of ${all.length}: ${drill.title} (${drill.drill}, seed ${drill.seed})\nChecking what would be hit, and whether that is safe …`);
     const look = await drills.look(drill, people.stop);
     if (look.text !== '') conversation.say(look.text);
     if (look.code !== exitCodes.held) {
@@ -207,7 +204,7 @@ class Day {
           if (lacks.length > 0 && lacks.join() !== told) tell();
         }
       };
-      const pressed = await this.#people.waiting(['again', 'skip'], approved, () => `waits until somebody else has approved “${drill.title}”`);
+      const pressed = await this.#people.waiting(['again', 'skip'], approved, () => `waiting for a second person to approve “${drill.title}”`);
       if (pressed?.key === 'skip') await this.#people.leaveOut(step, pressed);
       if (pressed) return pressed.key === 'skip' ? 'skip' : 'again';
     }
@@ -223,7 +220,7 @@ class Day {
     const { journal, conversation, clock } = this.#input;
     for (;;) {
       await journal.append('countdown', { step, forMs: drill.countdownMs });
-      const counted = (stop: AbortSignal): Promise<void> => countDown(drill.countdownMs, `“${drill.title}” begins`, clock, (text) => conversation.say(text), stop);
+      const counted = (stop: AbortSignal): Promise<void> => countDown(drill.countdownMs, clock, (leftMs) => conversation.say(countdownLine(drill.title, leftMs)), stop);
       const pressed = await this.#people.waiting(['skip', 'pause'], counted, () => this.#people.next(step));
       if (!pressed) return true;
       if (pressed.key === 'skip') {
@@ -237,7 +234,7 @@ class Day {
   /** A drill that was under way when the day was killed: its own journal says what came of it. */
   async #cutOff(step: number, runId: string | null): Promise<string> {
     const run = runId === null ? null : await this.#input.drills.judged(runId);
-    return this.#conclude(step, { code: run?.ended ? run.verdict.exitCode : null, signal: null, said: ['the day was killed while it was under way'], run }, runId);
+    return this.#conclude(step, { code: run?.ended ? run.verdict.exitCode : null, signal: null, said: [killedMeanwhile], run }, runId);
   }
 
   /** Writes down how a drill ended, and says what to do where something may be left. Returns it in a sentence without its stop. */
@@ -245,8 +242,7 @@ class Day {
     const { journal, conversation, recoverCommand } = this.#input;
     await journal.append('drill.ended', { step, ...end });
     const { title } = this.#started.steps[step] as PlannedDrill;
-    const how = end.code === null ? 'was killed.' : `ended with exit code ${end.code}.${end.run ? ` ${end.run.verdict.headline}` : ''}`;
-    const told = `“${title}” ${how}`;
+    const told = drillEndLine(title, end);
     conversation.say(told);
     // Its journal is there before anything is broken.
     const mayBeLeft = end.run ? end.run.open.length > 0 : end.code === null && run !== null;
@@ -268,17 +264,4 @@ class Day {
 
 function stopped(reason: string): End {
   return { outcome: 'stopped', reason };
-}
-
-/** What the day begins with: what it is, and what is planned. */
-export function openingText({ gameday, environment, seed, steps, unattended }: DayBodies['day.started'], folder: string): string {
-  return [
-    `Game day: ${gameday.title}, in ${environment}, with seed ${seed}`,
-    `Its journal and its report: ${folder}`,
-    ...(unattended ? ['Nobody is asked anything (--yes), and the record says so.'] : []),
-    '',
-    'Planned:',
-    ...dayText(steps),
-    '',
-  ].join('\n');
 }

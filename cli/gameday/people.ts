@@ -1,6 +1,8 @@
-import { stepText, type Asked, type DayEntry, type DayJournal } from '../../runner/campaigns/index.ts';
+import { stepText } from '../../reports/words/announcement.ts';
+import { pauseLines } from '../../reports/words/day-lines.ts';
+import type { Asked, DayEntry, DayJournal } from '../../runner/campaigns/index.ts';
 import { exitCodes, messageOf, type Clock } from '../../runner/core/index.ts';
-import { formatDuration, formatTimeLeft, parseDuration } from '../../scenarios/duration.ts';
+import { parseDuration } from '../../scenarios/duration.ts';
 import { askGo } from './ask-go.ts';
 import type { Conversation } from './conversation.ts';
 import { notePrompt, readKey, type Key, type Pressed } from './keys.ts';
@@ -137,11 +139,11 @@ export class People {
     await journal.append('pause', { step, forMs, ...more });
     const untilMs = clock.now() + forMs;
     const next = this.next(then ?? step, `at ${this.timeIn(forMs)}`);
-    const long = more.ofMs === undefined ? `Pause of ${formatDuration(forMs)}` : `The pause of ${formatDuration(more.ofMs)} goes on: ${formatTimeLeft(forMs)} left`;
-    conversation.say(`\n${long}; ${next}`);
-    const pressed = await this.waiting(['continue'], (stop) => clock.sleep(forMs, stop), () => `pause: ${formatTimeLeft(Math.max(0, untilMs - clock.now()))} left · ${next}`);
+    const leftMs = (): number => Math.max(0, untilMs - clock.now());
+    conversation.say(`\n${pauseLines.begun(forMs, more.ofMs)}; ${next}`);
+    const pressed = await this.waiting(['continue'], (stop) => clock.sleep(forMs, stop), () => `${pauseLines.status(leftMs())} · ${next}`);
     await journal.append('pause.ended', { step, ...(pressed ? { by: this.#who(), why: pressed.text } : {}) });
-    conversation.say(pressed ? `The pause is ended, with ${formatTimeLeft(Math.max(0, untilMs - clock.now()))} left` : 'The pause is over');
+    conversation.say(pauseLines.ended(pressed ? leftMs() : undefined));
   }
 
   /**

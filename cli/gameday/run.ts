@@ -1,4 +1,6 @@
 import { dirname, join, relative, resolve } from 'node:path';
+import { openingText } from '../../reports/words/announcement.ts';
+import { dayInWords } from '../../reports/words/day-minutes.ts';
 import { dayFileName, dayVersion, isAnythingLeft, judgeDay, openDay, planDay, readDay, type DayBodies, type DayEntry, type DayJournal } from '../../runner/campaigns/index.ts';
 import { ExpectedError, notOurs, randomSeed, realClock, Refused } from '../../runner/core/index.ts';
 import { keepReceipt, requireSigning, runId, signEnd } from '../../runner/journal/index.ts';
@@ -16,7 +18,7 @@ import { noteOwnRecord } from '../trust/agreements.ts';
 import { requireMayRun } from '../trust/may-run.ts';
 import { userAtHost } from '../who-runs.ts';
 import { closingText } from './closing-text.ts';
-import { conduct, openingText } from './conduct.ts';
+import { conduct } from './conduct.ts';
 import { monologue, onTerminal } from './conversation.ts';
 import { drillProcesses } from './drill-process.ts';
 import { drillsOf, scenarioOf } from './drills.ts';
@@ -64,7 +66,7 @@ export async function gamedayRunCommand(file: string | undefined, options: Gamed
     scenarioOf: (drill) => scenarioOf(drill, kinds),
   });
   const report = async (entries: readonly DayEntry[]): Promise<string> => {
-    const judged = judgeDay(entries);
+    const judged = dayInWords(judgeDay(entries));
     const { paths, failures } = await writeDay(journal.folder, judged);
     for (const failure of failures) conversation.say(failure);
     return closingText(judged, shown(journal.folder), paths);

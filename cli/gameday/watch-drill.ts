@@ -1,7 +1,6 @@
+import { lineTeller } from '../../reports/words/live-lines.ts';
+import { stateInWords } from '../../reports/words/live-state.ts';
 import type { DayJournal } from '../../runner/campaigns/index.ts';
-import { listed } from '../../runner/core/index.ts';
-import { formatTimeLeft } from '../../scenarios/duration.ts';
-import { lineTeller } from '../live/lines.ts';
 import { follow, newProgress, type Progress } from '../live/progress.ts';
 import type { Conversation } from './conversation.ts';
 import type { DrillEvents } from './drill-runner.ts';
@@ -24,7 +23,7 @@ export interface WatchedDrill {
  */
 export function watchDrill(step: number, journal: DayJournal, conversation: Conversation, began: (originMs: number) => void): WatchedDrill {
   const progress = newProgress();
-  const tellLine = lineTeller();
+  const tellLine = lineTeller('time');
   const writing: Promise<void>[] = [];
   let run: string | null = null;
   let brokeAtMs: number | null = null;
@@ -45,8 +44,7 @@ export function watchDrill(step: number, journal: DayJournal, conversation: Conv
         if (entry.type === 'fault.intent') brokeAtMs ??= Date.parse(entry.at);
         follow(progress, entry);
         const line = tellLine(entry, progress.firstFaultMs);
-        // The day is known: only the time of day.
-        if (line !== undefined) conversation.say(line.replace(/^[\d-]+T([\d:]+)\.\d+Z/, '$1'));
+        if (line !== undefined) conversation.say(line);
       },
       onLine: (line) => conversation.say(line),
     },
@@ -57,10 +55,7 @@ export function watchDrill(step: number, journal: DayJournal, conversation: Conv
 }
 
 function stateOf({ faults, missing }: Progress, sinceMs: number | null): string {
-  if (sinceMs === null) return 'nothing is broken yet';
-  const since = formatTimeLeft(sinceMs);
   // Names, not what was done to them: what comes next stands in the same line.
   const inPlace = [...faults].filter(([, { stays, state }]) => stays && state !== 'undone').map(([id]) => id);
-  if (inPlace.length > 0) return `BROKEN for ${since}: ${listed(missing.size > 0 ? [...missing.keys()] : inPlace, 3)}`;
-  return missing.size > 0 ? `not back for ${since}: ${listed([...missing.keys()], 3)}` : 'all that was hit is back';
+  return stateInWords(sinceMs, inPlace, [...missing.keys()]);
 }

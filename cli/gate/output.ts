@@ -4,6 +4,7 @@ import { plainStyle, type Style } from '../../reports/format.ts';
 import { annotations, stepSummary } from '../../reports/gate/github.ts';
 import { endedLine, gateText, nameOfRun } from '../../reports/gate/text.ts';
 import { whyOf } from '../../reports/gate/words.ts';
+import { stopInWords, unhealthyInWords } from '../../reports/words/gate.ts';
 import type { GateEvent, GateResult } from '../../runner/campaigns/index.ts';
 import { ExpectedError, messageOf, privateFolder, writeNamedFile } from '../../runner/core/index.ts';
 import { tellCi } from '../ci-log.ts';
@@ -26,7 +27,7 @@ function textOutput(out: NodeJS.WriteStream, all: number, style: Style): GateOut
   return {
     onEvent(event) {
       if (event.type === 'ended') print(endedLine(event.ended, (done += 1), all, style));
-      if (event.type === 'waiting') print(style.faint(`  waiting until the environment is healthy: ${event.lacks.join('; ')}`));
+      if (event.type === 'waiting') print(style.faint(`  waiting until the environment is healthy: ${event.lacks.map(unhealthyInWords).join('; ')}`));
       // Progress only matters when somebody is watching.
       if (event.type === 'begun' && out.isTTY) print(style.faint(`  ${nameOfRun(event.planned)} …`));
     },
@@ -50,9 +51,9 @@ function jsonOutput(out: NodeJS.WriteStream): GateOutput {
           return print('run.ended', { drill: drill.id, round, run, exitCode, startedAt, tookMs, why: whyOf(event.ended), slos });
         }
         case 'waiting':
-          return print('waiting', { environment: event.environment, lacks: event.lacks });
+          return print('waiting', { environment: event.environment, lacks: event.lacks.map(unhealthyInWords) });
         case 'not-run':
-          return print('run.not-run', { drill: event.notRun.drill.id, round: event.notRun.round, why: event.notRun.why });
+          return print('run.not-run', { drill: event.planned.drill.id, round: event.planned.round, why: stopInWords(event.stopped) });
       }
     },
     end({ runs, notRun, ...rest }, paths) {

@@ -1,5 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { ChalkInstance } from 'chalk';
+import { allBack, elapsedInWords, lastSeenInWords, phaseInWords } from '../../reports/words/live-state.ts';
 import { visible } from '../../reports/words/untrusted.ts';
 import { recentMs, type Progress, type StreamProgress } from './progress.ts';
 
@@ -15,32 +16,21 @@ const stripCells = 40;
 export function drawBoard(progress: Progress, nowMs: number, columns: number, style: ChalkInstance): string {
   const lines = [
     `${style.bold(visible(progress.title) || 'starting')}  ${style.dim(`${progress.drill} · seed ${progress.seed}`)}`,
-    `${phaseWord(progress, style)}  ${clockOf(progress, nowMs)}`,
+    `${phaseWord(progress, style)}  ${elapsedInWords(nowMs, progress.firstFaultMs, progress.measures)}`,
     '',
     ...streamLines(progress, nowMs, style),
   ];
   const faults = [...progress.faults].map(([id, { says, state }]) => `  ${mark(state, style)} ${style.bold(id)}  ${visible(says)}`);
   if (faults.length > 0) lines.push('', progress.measures ? 'measured' : 'hit', ...faults);
-  const missing = [...progress.missing].map(([name, last]) => `${visible(name)} ${style.dim(`(${visible(last)})`)}`);
+  const missing = [...progress.missing].map(([name, last]) => `${visible(name)} ${style.dim(`(${visible(lastSeenInWords(last))})`)}`);
   if (missing.length > 0) lines.push('', `not back yet  ${missing.join('  ')}`);
-  else if (progress.hit.size > 0) lines.push('', style.green('all that was hit is back'));
+  else if (progress.hit.size > 0) lines.push('', style.green(allBack));
   return lines.map((line) => cut(line, columns)).join('\n');
 }
 
 function phaseWord({ phase, measures }: Progress, style: ChalkInstance): string {
-  const words = {
-    baseline: style.cyan('baseline'),
-    inject: measures ? style.cyan('measuring') : style.red('breaking'),
-    recover: style.yellow('recovering'),
-    undo: style.yellow('restoring'),
-    done: style.green('done'),
-  };
-  return phase ? words[phase] : style.dim('connecting');
-}
-
-function clockOf({ firstFaultMs, measures }: Progress, nowMs: number): string {
-  const elapsed = `${(nowMs / 1_000).toFixed(1)} s`;
-  return firstFaultMs === undefined ? elapsed : `${elapsed}   t+${((nowMs - firstFaultMs) / 1_000).toFixed(1)} s since ${measures ? 'it began' : 'the first fault'}`;
+  const colours = { baseline: style.cyan, inject: measures ? style.cyan : style.red, recover: style.yellow, undo: style.yellow, done: style.green };
+  return (phase ? colours[phase] : style.dim)(phaseInWords(phase, measures));
 }
 
 function streamLines({ streams }: Progress, nowMs: number, style: ChalkInstance): string[] {

@@ -1,8 +1,8 @@
+import { lineTeller, turnLine } from '../../reports/words/live-lines.ts';
 import { visible } from '../../reports/words/untrusted.ts';
 import { hashedLines, type Entry } from '../../runner/journal/index.ts';
 import { outageTeller } from './outages.ts';
 import { drawBoard } from './board.ts';
-import { lineTeller } from './lines.ts';
 import { follow, newProgress } from './progress.ts';
 
 /** Shows a run as it happens. */
@@ -38,7 +38,7 @@ function lines(out: NodeJS.WriteStream): LiveOutput {
     onEntry(entry) {
       follow(progress, entry);
       // Who breaks things knows what to expect; who watches others wants to hear of it at once.
-      if (progress.measures) for (const text of tellOutages(entry)) out.write(`${entry.at}  ${visible(text)}\n`);
+      if (progress.measures) for (const turn of tellOutages(entry)) out.write(`${entry.at}  ${visible(turnLine(turn))}\n`);
       const line = tellLine(entry, progress.firstFaultMs);
       if (line !== undefined) out.write(`${line}\n`);
     },

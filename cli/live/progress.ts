@@ -1,3 +1,4 @@
+import type { LastSeen } from '../../reports/words/live-state.ts';
 import type { Target } from '../../runner/core/index.ts';
 import type { Entry, Milestone, PhaseName, RawObservation } from '../../runner/journal/index.ts';
 import { breaksNothing } from '../../runner/judging/index.ts';
@@ -20,7 +21,7 @@ export interface Progress {
   /** `stays`: it has to be undone; a kill is over when what it hit is back. */
   readonly faults: Map<string, { says: string; stays: boolean; atMs: number; state: 'under way' | 'injected' | 'failed' | 'undone'; targets: readonly string[] }>;
   /** What was hit and is not back yet, by name: the last that was seen of it. */
-  readonly missing: Map<string, string>;
+  readonly missing: Map<string, LastSeen>;
   /** What was hit, by name. */
   readonly hit: Map<string, Target>;
   ended: string | undefined;
@@ -75,7 +76,7 @@ export function follow(progress: Progress, entry: Entry): void {
       progress.faults.set(entry.fault, { says: entry.says, stays: entry.undo !== null, atMs: entry.t, state: 'under way', targets: entry.targets.map(({ name }) => name) });
       // A response removes nothing that has to come back.
       for (const target of entry.respondsTo === undefined ? entry.targets : []) {
-        progress.missing.set(target.name, wasHit);
+        progress.missing.set(target.name, null);
         progress.hit.set(target.name, target);
       }
       return;
@@ -87,7 +88,7 @@ export function follow(progress: Progress, entry: Entry): void {
       return;
     case 'fault.undone':
       setState(progress, entry.fault, entry.verified ? 'undone' : 'failed');
-      if (entry.verified) isRestored(progress, entry.fault, (last) => last === wasHit);
+      if (entry.verified) isRestored(progress, entry.fault, (last) => last === null);
       return;
     case 'observations':
       observe(progress, entry.stream, entry.raw);
@@ -98,7 +99,7 @@ export function follow(progress: Progress, entry: Entry): void {
       const name = [...progress.missing.keys()].find((one) => one === entry.subject || isMember(entry, progress.hit.get(one)!));
       if (name === undefined) return;
       if (isBack(entry, progress.missing.get(name)!)) progress.missing.delete(name);
-      else progress.missing.set(name, wordFor(entry.facet, entry.state));
+      else progress.missing.set(name, { facet: entry.facet, state: entry.state });
       return;
     }
     case 'returned':
@@ -113,12 +114,9 @@ export function follow(progress: Progress, entry: Entry): void {
   }
 }
 
-/** The word for what was hit, as long as nothing was seen of it. */
-const wasHit = 'hit';
-
 /** @param isSo by the last that was seen of a target */
-function isRestored({ faults, missing }: Progress, id: string, isSo: (last: string) => boolean = () => true): void {
-  for (const name of faults.get(id)?.targets ?? []) if (isSo(missing.get(name) ?? '')) missing.delete(name);
+function isRestored({ faults, missing }: Progress, id: string, isSo: (last: LastSeen) => boolean = () => true): void {
+  for (const name of faults.get(id)?.targets ?? []) if (isSo(missing.get(name) ?? null)) missing.delete(name);
 }
 
 function setState(progress: Progress, id: string, state: 'injected' | 'failed' | 'undone'): void {
@@ -151,11 +149,6 @@ function isMember({ facet, subject }: Milestone, { kind, name, etcdMember }: Tar
 }
 
 /** A member that is up; or a door that is open again, where nothing worse than its being shut was seen. */
-function isBack({ facet, state }: Pick<Milestone, 'facet' | 'state'>, wasSeen: string): boolean {
-  return facet === 'door' ? state === 'open' && wasSeen === wordFor('door', 'closed') : facet === 'member' && state === 'up';
-}
-
-function wordFor(facet: string, state: string): string {
-  const words: Record<string, string> = { instance: 'instance', group: 'group', volume: 'volume', dns: 'DNS', member: 'member', door: 'door' };
-  return `${words[facet] ?? facet} ${state}`;
+function isBack({ facet, state }: Pick<Milestone, 'facet' | 'state'>, wasSeen: LastSeen): boolean {
+  return facet === 'door' ? state === 'open' && wasSeen?.facet === 'door' && wasSeen.state === 'closed' : facet === 'member' && state === 'up';
 }

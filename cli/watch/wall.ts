@@ -1,5 +1,6 @@
 import { inWords } from '../../reports/words/report.ts';
 import { chartsMarkup, nextLimit, nowMarkup, phaseWord, slosMarkup, type WallState } from '../../reports/wall/wall.ts';
+import { lastSeenInWords } from '../../reports/words/live-state.ts';
 import { roughTime, type Clock } from '../../runner/core/index.ts';
 import type { Entry, Followed } from '../../runner/journal/index.ts';
 import { judge, type JudgedRun, type JudgeOptions } from '../../runner/judging/index.ts';
@@ -44,7 +45,7 @@ export function createWall(clock: Clock): Wall {
       missing: [...progress.missing].flatMap(([name, last]) => {
         const recovery = recoveries.get(name);
         if (recovery && (recovery.whole !== null || recovery.forGood !== undefined)) return [];
-        return [{ name, last, waitsFor: recovery?.steps.find(({ at, step }) => at === null && step !== 'SLO met')?.step }];
+        return [{ name, last: lastSeenInWords(last), waitsFor: recovery?.steps.find(({ at, step }) => at === null && step !== 'SLO met')?.step }];
       }),
       streams: [...progress.streams].map(([name, { value, why }]) => ({ name, value, why })),
       ended: progress.ended !== undefined,

@@ -1,6 +1,7 @@
 import type { ComparedTime, EndedRun, GateResult } from '../../runner/campaigns/index.ts';
 import { time } from '../../runner/core/durations.ts';
 import { differenceInWords } from '../words/differences.ts';
+import { endWords, lastWordsOf } from '../words/gate.ts';
 import { exitMeaning } from '../words/verdicts.ts';
 
 /** The one sign for how a run ended. */
@@ -11,17 +12,15 @@ export function signOf(exitCode: number): string {
 
 /** How a run ended, in a few words. */
 export function wordOf(exitCode: number): string {
-  const words: Readonly<Record<number, string>> = {
-    0: 'held', 1: 'broken', 2: 'bad input', 3: 'refused', 4: 'inconclusive', 5: 'aborted', 6: 'not undone', 130: 'interrupted',
-  };
-  return words[exitCode] ?? `exit code ${exitCode}`;
+  return endWords[exitCode] ?? `exit code ${exitCode}`;
 }
 
 /** Why a run ended as it did, in one sentence; empty for one that held. */
-export function whyOf({ exitCode, judged, lastWords }: EndedRun): string {
+export function whyOf(ended: EndedRun): string {
+  const { exitCode, judged } = ended;
   if (exitCode === 0) return '';
   if (judged && judged.verdict.exitCode === exitCode) return judged.verdict.summary;
-  return lastWords || exitMeaning(exitCode);
+  return lastWordsOf(ended) || exitMeaning(exitCode);
 }
 
 /** `4.20 s, was 3.10 s: slower by 1.1 s (900 ms to 1.3 s)`. */

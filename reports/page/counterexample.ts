@@ -1,4 +1,5 @@
-import type { Counterexample, ShownOperation } from '../../runner/consistency/index.ts';
+import type { ShownOperation } from '../../runner/consistency/index.ts';
+import type { JudgedCounterexample } from '../../runner/judging/index.ts';
 import { html, type Markup } from './markup.ts';
 import { scaleLinear } from 'd3-scale';
 
@@ -7,7 +8,7 @@ const charWidth = 6.6;
 const most = 60;
 
 /** As an SVG file of its own, which follows the reader's choice of light and dark. See {@link counterexampleDrawing}. */
-export function counterexamplePicture(counterexample: Counterexample): string {
+export function counterexamplePicture(counterexample: JudgedCounterexample): string {
   return `${drawing(counterexample, ownStyle).text}\n`;
 }
 
@@ -15,11 +16,11 @@ export function counterexamplePicture(counterexample: Counterexample): string {
  * A picture of the operations that can't all have happened, for a page: a row for each client, a bar from call to return (open
  * to the right where no answer came), and a line where it can't go on. Brings no style along, which a page would not allow.
  */
-export function counterexampleDrawing(counterexample: Counterexample): Markup {
+export function counterexampleDrawing(counterexample: JudgedCounterexample): Markup {
   return drawing(counterexample, null);
 }
 
-function drawing({ operations, says, stuckAtMs }: Counterexample, style: Markup | null): Markup {
+function drawing({ operations, says, stuckAtMs }: JudgedCounterexample, style: Markup | null): Markup {
   const drawn = operations.slice(0, most);
   const clients = [...new Set(drawn.map(({ client }) => client))];
   const moments = drawn.flatMap(({ callMs, returnMs }) => (returnMs === null ? [callMs] : [callMs, returnMs]));

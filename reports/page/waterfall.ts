@@ -5,6 +5,7 @@ import type { JudgedRun, Recovery, RecoveryStep } from '../../runner/judging/ind
 import { eventsOf } from '../words/events.ts';
 import { cut } from '../words/lists.ts';
 import { recoveryTime, criticalPath, recoveryName, unseenWay } from '../words/recoveries.ts';
+import { because } from '../words/sentences.ts';
 import { middle, moment, momentWithError, nothing, utc } from '../words/times.ts';
 import { anchorAt, percent, tickName, timeAxis, type Axis } from './axis.ts';
 import { errorBar, upright } from './lanes.ts';
@@ -68,7 +69,7 @@ function stepRow(run: JudgedRun, recovery: Recovery, step: RecoveryStep, beforeM
 ${rowHead(html`${step.step}<small>${name(step.source)}${step.note !== '' && step.at !== null && html`, ${name(step.note)}`}</small>`)}
 ${
     step.at === null
-      ? html`<td role="cell" class="why" colspan="3">${notSeen(step.note)}</td>`
+      ? html`<td role="cell" class="why" colspan="3">${notSeen(step)}</td>`
       : html`${cell(gantt(step, step.at, beforeMs, axis, slowest), 'chart')}
 <td role="cell" class="num" title="${utc(run, middle(step.at))}">${moment(middle(step.at))}<small>± ${spread(step.at)}</small></td>
 ${cell([step.tookMs === null ? nothing : time(step.tookMs), slowest && html`<span class="tag">longest</span>`], 'num')}`
@@ -76,9 +77,8 @@ ${cell([step.tookMs === null ? nothing : time(step.tookMs), slowest && html`<spa
 </tr>`;
 }
 
-function notSeen(note: string): string {
-  if (note === '') return 'not seen';
-  return note.startsWith('not seen') ? note : `not seen: ${note}`;
+function notSeen({ note, remark }: RecoveryStep): string {
+  return remark?.code === 'not-seen' ? note : `not seen${because(note)}`;
 }
 
 function spread(bar: Bar): string {

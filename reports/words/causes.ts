@@ -2,6 +2,7 @@ import { count } from '../../runner/core/counts.ts';
 import { time } from '../../runner/core/durations.ts';
 import { listedInProse } from '../../runner/core/lists.ts';
 import type { Cause } from '../../runner/judging/index.ts';
+import { blameInWords } from './findings.ts';
 import { clauses } from './sentences.ts';
 
 /** What was behind a verdict, as a clause; the platform's own words are in quotes. */
@@ -15,7 +16,7 @@ function mainCause(cause: Cause): string {
   const who = listedInProse(targets);
   const by = (one: string, several: string): string => (targets.length === 1 ? one : several);
   switch (cause.code) {
-    case 'wrong-member': return cause.says;
+    case 'wrong-member': return blameInWords(cause);
     case 'etcd-alarm': {
       const why = cause.fault !== undefined ? `fault ${cause.fault} raised its ${cause.alarm} alarm` : `${cause.alarm === 'NOSPACE' ? 'it ran out of space' : 'its members hold different data'} (alarm ${cause.alarm})`;
       return `etcd refused writes because ${why}: “etcdserver: ${cause.message}”`;

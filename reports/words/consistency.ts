@@ -1,10 +1,9 @@
-import type { Counterexample, JudgedConsistency } from '../../runner/consistency/index.ts';
 import { count } from '../../runner/core/counts.ts';
 import { time } from '../../runner/core/durations.ts';
-import type { JudgedRun } from '../../runner/judging/index.ts';
+import type { JudgedCounterexample, JudgedRun } from '../../runner/judging/index.ts';
 
 /** What was found of a probe's history and what recording it has cost the cluster, each in one sentence. */
-export function consistencyInWords({ findings, cost }: JudgedConsistency): { readonly verdict: string; readonly cost: string | null } {
+export function consistencyInWords({ findings, cost }: NonNullable<JudgedRun['consistency']>[number]): { readonly verdict: string; readonly cost: string | null } {
   const told = findings.filter(({ verdict }) => verdict !== 'held');
   const verdict = told.length === 0 ? `consistent: ${count(findings.length, 'check')} held` : told.map(({ check, verdict: value, says }) => `${check} ${value}: ${says}`).join('; ');
   if (!cost) return { verdict, cost: null };
@@ -15,12 +14,12 @@ export function consistencyInWords({ findings, cost }: JudgedConsistency): { rea
 }
 
 /** The counterexamples of a run, with what they belong to. */
-export function counterexamples(run: JudgedRun): readonly { readonly probe: string; readonly check: string; readonly shown: Counterexample }[] {
+export function counterexamples(run: JudgedRun): readonly { readonly probe: string; readonly check: string; readonly shown: JudgedCounterexample }[] {
   return (run.consistency ?? []).flatMap(({ probe, findings }) => findings.flatMap(({ check, counterexample }) => (counterexample ? [{ probe, check, shown: counterexample }] : [])));
 }
 
 /** The few operations of a counterexample, a line each. */
-export function operationLines({ operations }: Counterexample): readonly string[] {
+export function operationLines({ operations }: JudgedCounterexample): readonly string[] {
   return operations.map(({ client, callMs, returnMs, text, impossible, line }) => {
     const when = returnMs === null ? `${callMs} …` : `${callMs} … ${returnMs}`;
     return `${impossible ? '>' : ' '} client ${client}  ${when}  ${text}${line > 0 ? `  (line ${line})` : ''}`;

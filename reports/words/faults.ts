@@ -2,7 +2,8 @@ import { count } from '../../runner/core/counts.ts';
 import { roughTime, time } from '../../runner/core/durations.ts';
 import { listed, listedInProse } from '../../runner/core/lists.ts';
 import type { Doubt, EffectFacts, FaultFacts, JudgedFault, Noticed, RunFacts, Spared } from '../../runner/judging/index.ts';
-import { aside, because, clauses, was } from './sentences.ts';
+import { absenceInWords } from './endings.ts';
+import { aside, because, clauses, firstClauses, was } from './sentences.ts';
 
 /** A fault or a response, with the words for its effect. */
 export function faultInWords<Fault extends FaultFacts>(fault: Fault): Omit<Fault, 'effect'> & Pick<JudgedFault, 'effect'> {
@@ -75,9 +76,8 @@ export function doubtInWords(doubt: Doubt, run: RunFacts): string {
     case 'unnoticed': return `there is no sign that fault ${doubt.fault} reached anything: ${doubt.why}, and no probe noticed it; add a probe for what it hits`;
     case 'idle-responses': return `${listedInProse(doubt.responses.map((id) => `response ${id}`))} had nothing to fix, as no probe went bad (${listed(doubt.probes)}); hit something that the probes depend on`;
     case 'left-missing': {
-      const all = [...doubt.missing, ...doubt.notBack.map((target) => `${target} was not seen to come back`), ...doubt.stillBad.map(({ stream, why }) => `probe ${stream} is still bad${aside(why)}`)];
-      const shown = all.length > 4 ? [...all.slice(0, 3), `and ${all.length - 3} more`] : all;
-      return `not everything was back ${roughTime(doubt.afterMs, 'down')} after the ${run.measured ? 'start' : 'fault'}: ${clauses(...shown)}`;
+      const all = [...(doubt.absent?.map(absenceInWords) ?? doubt.missing), ...doubt.notBack.map((target) => `${target} was not seen to come back`), ...doubt.stillBad.map(({ stream, why }) => `probe ${stream} is still bad${aside(why)}`)];
+      return `not everything was back ${roughTime(doubt.afterMs, 'down')} after the ${run.measured ? 'start' : 'fault'}: ${firstClauses(all)}`;
     }
     case 'return-unknown': return `nobody could check whether everything was back: ${doubt.why}`;
   }

@@ -3,6 +3,7 @@ import { roughTime, time } from '../../runner/core/durations.ts';
 import { listedInProse } from '../../runner/core/lists.ts';
 import type { JudgedRun, RunFacts, SloFacts } from '../../runner/judging/index.ts';
 import { causeInWords } from './causes.ts';
+import { partsOfEnding, reasonOfEnd } from './endings.ts';
 import { actsOf, caveatsOf, doubtInWords } from './faults.ts';
 import { whatWasHit } from './hits.ts';
 import { whatBroke, whatUsersNoticed } from './impact.ts';
@@ -32,7 +33,9 @@ function breachOf(run: RunFacts): string[] {
 
 function storyOf(run: RunFacts): string[] {
   const { basis, doubts } = run.verdict;
-  const reason = run.run.outcomeReason;
+  const { ending, outcome } = run.run;
+  const reason = reasonOfEnd(run.run);
+  const { gist, details } = ending ? partsOfEnding(ending) : { gist: reason, details: '' };
   const doubt = clauses(...doubts.map((one) => doubtInWords(one, run)));
   const open = actsOf(run).filter((fault) => fault.open).map(({ called, undone }) => `${called}${undone ? ` (${undone.said})` : ''}`).join(', ');
   switch (basis.code) {
@@ -40,13 +43,16 @@ function storyOf(run: RunFacts): string[] {
     case 'slo': return decidedBy(run.slos.find(({ name, verdict }) => name === basis.slo && verdict !== 'held')!, basis.others, doubt, run);
     case 'doubts': return [sentence(doubt), ...brokenBesides(run, 'Broken all the same')];
     case 'unfinished': return ['The run did not end: it was killed, or is still going on.', ...(open ? [`Not undone: ${open}; use firedrill recover.`] : []), ...brokenBesides(run, 'Broken so far')];
-    case 'not-undone': return [sentence(`Not undone, a human is needed: ${(run.run.outcome === 'not-undone' && reason) || clauses(open, reason)}`), ...brokenBesides(run, 'Broken until then')];
+    case 'not-undone': return [sentence(`Not undone, a human is needed: ${(outcome === 'not-undone' && reason) || clauses(open, reason)}`), ...brokenBesides(run, 'Broken until then')];
     case 'undone-later': return [sentence(`everything has been restored since, but not by the run itself${aside(reason)}`), ...brokenBesides(run, 'Broken until then')];
-    case 'no-baseline': return [sentence(`there was no steady baseline, so ${{ faults: 'nothing was broken', command: 'the command was not run', measurement: 'nothing was measured' }[basis.of]}${aside(reason)}`)];
+    case 'no-baseline': {
+      const so = `so ${{ faults: 'nothing was broken', command: 'the command was not run', measurement: 'nothing was measured' }[basis.of]}`;
+      return [sentence(ending?.code === 'no-baseline' ? `there was no steady baseline within ${time(ending.withinMs)}, ${so}: ${details}` : `there was no steady baseline, ${so}${aside(reason)}`)];
+    }
     case 'ended-early': {
-      const { outcome } = run.run;
-      const how = sentence(`${outcome === 'aborted' ? 'Aborted' : outcome === 'interrupted' ? 'Interrupted' : 'The run failed'}${because(reason)}`);
-      return [how, ...(outcome === 'failed' ? [] : [sentence(leftBehind(run, basis))]), ...brokenBesides(run, 'Broken until then')];
+      const lead = outcome === 'aborted' ? 'Aborted' : outcome === 'interrupted' ? 'Interrupted' : ending?.code === 'halted' ? 'Stopped early' : 'The run failed';
+      const how = [`${lead}${because(gist)}`, ...(details ? [`at that point ${details}`] : []), ...(outcome === 'failed' ? [] : [leftBehind(run, basis)])];
+      return [...how.map(sentence), ...brokenBesides(run, 'Broken until then')];
     }
     case 'journal-gaps': return [`The journal has ${count(basis.gaps, 'gap')}, which may hide a failure.`];
     case 'not-as-before': return [sentence(`not everything could be restored to how it was: ${clauses(...basis.what)}`)];

@@ -3,51 +3,15 @@ import { roughTime, time } from '../../runner/core/durations.ts';
 import type { Bar } from '../../runner/core/index.ts';
 import { listed } from '../../runner/core/lists.ts';
 import type { JudgedProbe, RunFacts, SloFacts } from '../../runner/judging/index.ts';
+import { basisInWords, blameInWords } from './findings.ts';
 import { aside, sentence, was } from './sentences.ts';
 import { againstLimit, partOf, reasonFor } from './slos.ts';
-
-/** How to speak of what a kind of probe watches. A probe's own name is only ever a label. */
-interface Watched {
-  /** Goes on with `for 1.2 s`. */
-  readonly failed: string;
-  /** Goes on with `3 min after the fault`. */
-  readonly still: string;
-  /** That nothing went wrong. Only kinds that show what users notice have it. */
-  readonly fine?: string;
-}
-
-const stateOf = (who: string, how: string): Watched => ({ failed: `${who} ${how}`, still: `${who} still ${how}` });
-
-const kinds: Readonly<Record<string, Watched>> = {
-  'asg-capacity': stateOf('groups were', 'below capacity'),
-  'audit-trail': stateOf('changes were', 'missing from the audit log'),
-  'consumer-lag': stateOf('consumers were', 'behind'),
-  endpoints: stateOf('Services were', 'short of endpoints'),
-  'etcd-durability': stateOf('acknowledged writes were', 'missing'),
-  'etcd-hash': { failed: "etcd's members held different data", still: "etcd's members still held different data" },
-  'etcd-members': stateOf('members were', 'down'),
-  'etcd-quorum': stateOf('etcd was', 'without a quorum'),
-  'etcd-reachable': stateOf('members were', 'unreachable'),
-  'etcd-write': { failed: 'writes failed', still: 'writes were still failing', fine: 'no write failed' },
-  events: { ...stateOf('events were', 'held up'), fine: 'events kept flowing' },
-  http: { failed: 'requests failed', still: 'requests were still failing', fine: 'no request failed' },
-  'instances-running': stateOf('machines were', 'missing'),
-  'kube-api': { ...stateOf('the API was', 'down'), fine: 'the API stayed up' },
-  'nodes-ready': stateOf('nodes were', 'missing'),
-  'pods-gone': stateOf('pods were', 'stuck terminating'),
-  'pods-ready': stateOf('pods were', 'not ready'),
-  'policy-unchanged': stateOf('access rules were', 'different from before'),
-  separated: { failed: 'connections got through', still: 'connections still got through', fine: 'no forbidden connection got through' },
-  'targets-healthy': stateOf('target groups were', 'short of healthy targets'),
-  'turned-away': { failed: 'the firewall handled requests wrongly', still: 'the firewall still handled requests wrongly' },
-  'volumes-attached': stateOf('volumes were', 'detached'),
-  'workload-available': stateOf('replicas were', 'unavailable'),
-};
+import { stateOf, watchedByKind, type Watched } from './watched.ts';
 
 /** @returns with a label where the kind alone wouldn't say which probe is meant */
 function watchedBy(name: string, { probes, loads }: RunFacts): Watched & { readonly label: string; readonly probe: JudgedProbe | undefined } {
   const probe = probes.find((one) => one.name === name);
-  const known = probe && Object.hasOwn(kinds, probe.kind) ? kinds[probe.kind] : undefined;
+  const known = probe && watchedByKind(probe.kind);
   const isAlone = probes.every((one) => one === probe || one.kind !== probe?.kind) && !(probe?.kind === 'http' && loads);
   return known ? { ...known, label: isAlone ? '' : ` (probe ${name})`, probe } : { ...stateOf(`probe ${name} was`, 'failing'), label: '', probe };
 }
@@ -153,7 +117,7 @@ export function whatBroke(slo: SloFacts, run: RunFacts): string {
       if (down.length === 0) return `${still}${label} ${after}${why(basis.last.why)}${basis.isLost ? ", and that can't heal" : ''}`;
       return `${down.length} of ${count(of, 'member')} ${was(down.length)} still down ${after}: ${listed(down, 5)}`;
     }
-    case 'violation': return `etcd was inconsistent: ${measure.says}${causedBy ? `; ${causedBy.code === 'wrong-member' ? causedBy.says : reasonFor(slo)}` : ''}`;
+    case 'violation': return `etcd was inconsistent: ${basisInWords(measure.found)}${causedBy ? `; ${causedBy.code === 'wrong-member' ? blameInWords(causedBy) : reasonFor(slo)}` : ''}`;
     case 'lost': return `${measure.events} of ${count(measure.of, 'event')} ${was(measure.events)} lost${where}: ${reasonFor(slo)}`;
     case 'duplicates': return `${count(measure.events, 'event')} arrived again${where}, and ${slo.slo.duplicates === 0 ? 'none should have' : `the limit is ${slo.slo.duplicates!}`}`;
     case 'out-of-order': return `${measure.events} of ${count(measure.of, 'event')} arrived out of order${where}: ${reasonFor(slo)}`;

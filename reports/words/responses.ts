@@ -22,7 +22,7 @@ export function worthInWords(run: JudgedRun): string[] {
   const [own, others] = leftOut ? ['without the response', 'with it'] : ['with the response', 'without it'];
   const all = wellOf(well);
   const said = `All was well ${wellInWords(all)} ${own}`;
-  if (counterparts.length === 0) return [`${said}. There is nothing to compare that with yet, as there is no run ${others} here; make one: ${commandFor(run, responses)}`];
+  if (counterparts.length === 0) return [`${said}. There is nothing to compare that with yet, as there is no run ${others} here; ${leftOut ? 'to make one, run the same command without --without-responses' : `make one: ${run.run.command} --without-responses`}`];
   const other = together(counterparts.map((one) => wellOf(one.well)));
   const runs = counterparts.length === 1 ? `run ${counterparts[0]!.run}` : `${counterparts.length} runs, the last ${counterparts[0]!.run}`;
   return [`${said}, and ${wellInWords(other)} ${others} (${runs}): ${leftOut ? soonerInWords(other, all) : soonerInWords(all, other)}`, ...eachProbe(responses)];
@@ -76,8 +76,4 @@ function eachProbe({ well, counterparts, leftOut }: JudgedResponses): string[] {
   });
   if (suffered.length < 2) return [];
   return suffered.map(({ one, other }) => `${one.probe}: well ${wellInWords(one)}, and ${wellInWords(other)} ${leftOut ? 'with the response' : 'without it'}: ${leftOut ? soonerInWords(other, one) : soonerInWords(one, other)}`);
-}
-
-function commandFor({ run }: JudgedRun, { leftOut }: JudgedResponses): string {
-  return leftOut ? run.command.replace(' --without-responses', '') : `${run.command} --without-responses`;
 }

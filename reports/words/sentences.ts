@@ -22,3 +22,8 @@ export function was(n: number): string {
 export function clauses(...all: readonly (string | false | undefined)[]): string {
   return all.filter(Boolean).join('; ');
 }
+
+/** The same for what may be many: the first three, and how many more. */
+export function firstClauses(all: readonly string[]): string {
+  return clauses(...(all.length > 4 ? [...all.slice(0, 3), `and ${all.length - 3} more`] : all));
+}

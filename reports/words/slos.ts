@@ -1,3 +1,4 @@
+import type { Learned } from '../../runner/campaigns/index.ts';
 import { count, percent } from '../../runner/core/counts.ts';
 import { time } from '../../runner/core/durations.ts';
 import { measuredTime } from '../../runner/core/figures.ts';
@@ -5,6 +6,7 @@ import type { Bar, Expectation } from '../../runner/core/index.ts';
 import { listed, listedInProse } from '../../runner/core/lists.ts';
 import type { Gap, JudgedSlo, Measure, OutageCount, SloFacts } from '../../runner/judging/index.ts';
 import { causeInWords } from './causes.ts';
+import { basisInWords, violationInWords } from './findings.ts';
 import { aside, because, clauses, was } from './sentences.ts';
 
 /** An SLO with the texts of its row in a report. */
@@ -68,7 +70,7 @@ export function measuredOf({ measure, form }: SloFacts): string {
     case 'budget': return measure.length.max === 0 ? 'nothing spent' : measuredTime(measure.length, measure.bestMs);
     case 'latency': return measure.percentiles.map(({ of, length }) => `${of} ${measuredTime(length)}`).join(', ');
     case 'operations': return `no violation in ${count(measure.of, 'operation')}`;
-    case 'violation': return measure.says;
+    case 'violation': return basisInWords(measure.found);
     case 'lost': return measure.events === 0 ? `none of ${count(measure.of, 'event')} was lost` : `${measure.events} of ${count(measure.of, 'event')} lost`;
     case 'duplicates': return `${count(measure.events, 'duplicate')} among ${count(measure.of, 'event')}`;
     case 'out-of-order': return `${measure.events} of ${count(measure.of, 'event')} out of order`;
@@ -162,8 +164,9 @@ function basisOf(slo: SloFacts): string {
     }
     case 'slower-target': return `probe ${slo.probe} measured ${basis.reported.max === 0 ? 'no outage' : measuredTime(basis.reported)}, but ${basis.target} took ${measuredTime(basis.took)} to come back`;
     case 'no-history': return `probe ${slo.probe} recorded no history, or it was cut short`;
-    case 'checked': return basis.says.join('; ');
-    case 'unchecked': return `the ${basis.check} check couldn't decide: ${basis.says}`;
+    case 'checked': return clauses(...basis.found.flatMap((found) => (found.code === 'nothing-to-check' ? [] : [basisInWords(found)])));
+    case 'counterexample': return violationInWords(basis.violation);
+    case 'unchecked': return `the ${basis.check} check couldn't decide: ${basisInWords(basis.found)}`;
     case 'no-events': return { published: 'no event was published', acknowledged: 'no event was acknowledged', read: 'no event was read back' }[basis.stage];
     case 'event': {
       const { n, sentMs, hit } = basis;
@@ -238,6 +241,14 @@ function offset(ms: number): string {
 export function countOutages({ certain, possible }: OutageCount): string {
   if (possible === 0) return count(certain, 'outage');
   return certain === 0 ? count(possible, 'possible outage') : `${count(certain, 'outage')} and ${count(possible, 'possible one')}`;
+}
+
+/** An expectation with its reason in words; one that follows from the plan quotes its probe. */
+export function expectationInWords(expected: Expectation | Learned): Expectation {
+  if ('says' in expected) return expected;
+  const { verdict, held, runs } = expected;
+  const all = runs === 1 ? 'the only run' : runs === 2 ? 'both runs' : `all ${runs} runs`;
+  return { ...expected, says: verdict === undefined ? `held in ${held} of ${count(runs, 'run')} here` : `${verdict} in ${all} here` };
 }
 
 /** Such as `longest outage 0.9 s to 2.1 s; held in all 6 runs here`. */

@@ -6,7 +6,9 @@ import { alarmsOf, membersThere, unitsOf } from '../platform/index.ts';
 export interface Lack {
   /** What it is about: `etcd member peer-3`. */
   readonly what: string;
+  /** Follows `what` as its predicate, such as `is not ready`, unless it is an error. */
   readonly why: string;
+  readonly isError?: true;
   /** It may be so by intent, and only counts when it was not so before: a node that somebody has cordoned. */
   readonly mayBeMeant: boolean;
 }
@@ -31,10 +33,10 @@ function lacksOfEtcd(inventory: Inventory): Lack[] {
   return [
     ...sick.map((member) => ({
       what: `etcd member ${member.name || member.id}`,
-      why: member.learner ? 'is only a learner' : (member.silence ?? 'does not follow the leader'),
+      ...(member.learner ? { why: 'is only a learner' } : member.silence === undefined ? { why: 'does not follow the leader' } : { why: member.silence, isError: true as const }),
       mayBeMeant: false,
     })),
-    ...strangers.flatMap(({ endpoint, why, inPlaceOf }) => (inPlaceOf === undefined ? [{ what: `etcd endpoint ${endpoint}`, why, mayBeMeant: false }] : [])),
+    ...strangers.flatMap(({ endpoint, why, inPlaceOf }) => (inPlaceOf === undefined ? [{ what: `etcd endpoint ${endpoint}`, why, isError: true as const, mayBeMeant: false }] : [])),
     ...alarmsOf(inventory).map((why) => ({ what: 'etcd', why, mayBeMeant: false })),
   ];
 }
@@ -60,9 +62,4 @@ function lacksOfCluster({ kubernetes }: Inventory): Lack[] {
       .filter(({ ready, desired }) => ready < desired)
       .map(({ namespace, ref, ready, desired }) => ({ what: `${ref} in ${namespace}`, why: `has ${ready} of ${desired} pods ready`, mayBeMeant: true })),
   ];
-}
-
-/** A lack as a line for people. */
-export function lackText({ what, why }: Pick<Lack, 'what' | 'why'>): string {
-  return `${what} ${/^(?:has|is|does) /.test(why) ? why : `is not healthy: ${why}`}`;
 }

@@ -4,7 +4,7 @@ import type { EtcdHistory } from './etcd-history.ts';
 import type { Budget, Finding } from './verdict.ts';
 
 /** A history that a probe of a run has recorded, or why there is none that could be judged. */
-export type RecordedHistory = EtcdHistory | { readonly why: string };
+export type RecordedHistory = EtcdHistory | { readonly why: string | undefined };
 
 /** What became of a probe's history. */
 export interface JudgedConsistency {
@@ -25,7 +25,7 @@ const memoryBytes = 256e6;
  * @param firstFaultAt UTC; null when there was none
  */
 export function judgeRecorded(probe: string, recorded: RecordedHistory, firstFaultAt: string | null): JudgedConsistency {
-  if ('why' in recorded) return { probe, findings: [{ check: 'linearizability', verdict: 'unknown', says: recorded.why }], cost: null };
+  if ('why' in recorded) return { probe, findings: [{ check: 'linearizability', verdict: 'unknown', basis: { code: 'no-history', why: recorded.why } }], cost: null };
   return { probe, findings: checkEtcd(recorded, stepsBudget()), cost: costOf(recorded, firstFaultAt) };
 }
 

@@ -7,13 +7,13 @@ import type { PlainOperation } from './search/history.ts';
 import { JepsenReader } from './search/jepsen.ts';
 import type { PlainModel } from './search/models.ts';
 import { PorcupineReader } from './search/porcupine.ts';
-import type { Budget } from './verdict.ts';
+import type { Budget, FindingBasis } from './verdict.ts';
 
 export type ReadHistory =
   | { readonly kind: 'etcd'; readonly history: EtcdHistory }
   /** `usual`: the model that histories of this format are of. */
   | { readonly kind: 'plain'; readonly operations: readonly PlainOperation[]; readonly usual: PlainModel }
-  | { readonly kind: 'unknown'; readonly why: string };
+  | { readonly kind: 'unknown'; readonly why: FindingBasis };
 
 export type HistoryFormat = 'firedrill' | 'jepsen' | 'porcupine';
 
@@ -52,7 +52,7 @@ export async function readHistory(path: string, format: HistoryFormat | 'auto', 
     if (reader instanceof EtcdHistoryReader) return { kind: 'etcd', history: reader.end() };
     return { kind: 'plain', operations: reader.end(), usual: reader instanceof JepsenReader ? 'cas-register' : 'kv' };
   } catch (error) {
-    if (error instanceof OutOfBudget) return { kind: 'unknown', why: budget.over() ? 'the time was over before the history was read' : 'the history is larger than the memory that it may take' };
+    if (error instanceof OutOfBudget) return { kind: 'unknown', why: { code: 'out-of-budget', of: budget.over() ? 'time' : 'memory', reading: true } };
     if (error instanceof BadRecord) throw new ExpectedError(`${path} ${error.message}`, undefined, { cause: error });
     throw error;
   }

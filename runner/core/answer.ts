@@ -1,3 +1,5 @@
+import { formatDuration } from '../../scenarios/duration.ts';
+
 /** Good, bad, or: it can't be told, which is never counted as good. */
 export type Value = 'good' | 'bad' | 'unknown';
 
@@ -10,4 +12,9 @@ export interface Answer {
   readonly detail?: Readonly<Record<string, string | number | boolean>>;
   /** It is bad and can't become good again, as what was lost: nobody has to wait for it. */
   readonly forGood?: true;
+}
+
+/** The reason of a probe that ran into its timeout, which is written as in the drill. */
+export function timedOut(timeoutMs: number): string {
+  return `no answer within ${formatDuration(timeoutMs)}`;
 }

@@ -29,6 +29,14 @@ export function roughTime(ms: number, rounding: Rounding = 'near'): string {
   return time(rounded(ms / stepMs, 0, rounding) * stepMs);
 }
 
+/** A duration as a stopwatch or a countdown shows it: `12:05`, `1:00:00`. */
+export function clockTime(durationMs: number): string {
+  const seconds = Math.ceil(durationMs / 1_000);
+  const two = (value: number): string => String(value).padStart(2, '0');
+  const minutes = Math.floor(seconds / 60);
+  return minutes < 60 ? `${minutes}:${two(seconds % 60)}` : `${Math.floor(minutes / 60)}:${two(minutes % 60)}:${two(seconds % 60)}`;
+}
+
 /** To so many digits after the point. */
 export function rounded(value: number, digits: number, rounding: Rounding = 'near'): number {
   const scale = 10 ** digits;

@@ -9,6 +9,7 @@ export const expectationSchema = z
     verdict: z.enum(['held', 'broken']).optional().describe('Left out if either may come'),
     times: list(expectedTime).optional().describe('The times it should measure: 19 of 20 runs lie within'),
     runs: number.describe('How many earlier runs on this platform it is learned from; 0 if it follows from the plan'),
+    held: number.optional().describe('In how many of those it held'),
     says: text.describe('Why, such as: held in all 6 runs here'),
   })
   .describe('What an SLO should come to, as far as that is known before anything is broken');

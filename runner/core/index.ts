@@ -2,7 +2,7 @@
  * What everything else stands on: the clock, chance, errors and exit codes, and the plain data of platforms and plans.
  * It imports no other room.
  */
-export type { Answer, Value } from './answer.ts';
+export { timedOut, type Answer, type Value } from './answer.ts';
 export { hashOf, inKeyOrder } from './canonical.ts';
 export { DeadlineExceeded, realClock, withDeadline, type Clock } from './clock.ts';
 export { keptByFinalizer } from './cluster-watch.ts';
@@ -28,7 +28,7 @@ export type { BlastRadius, Draw, FaultPlan, Plan, PlannedFault, QuorumSum, Targe
 export { seesProcesses, startTimeOf } from './process-start.ts';
 export { scheduleOnceRead, slackMs } from './read-sockets-first.ts';
 export { randomSeed, seeded, seedFor, type Rng } from './rng.ts';
-export { counts, flag, list, number, passedOn, text } from './shapes.ts';
+export { counts, fact, flag, list, number, oneOf, passedOn, text } from './shapes.ts';
 export { checkSshSignature, signWithSsh, type SignatureCheck, type Signed } from './ssh-signature.ts';
 export { targetSchema } from './target.ts';
 export { momentOf, offsetAt, utcOf, wallTimeAt, type WallTime } from './wall-time.ts';

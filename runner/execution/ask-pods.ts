@@ -1,6 +1,6 @@
 import { networkInterfaces } from 'node:os';
 import { messageOf, type AskedTarget, type Clock, type Moment, type PodAnswer, type PodAnswers, type PodQuestion, type Target, type WatchedNode, type WatchedPod, type WayToPods } from '../core/index.ts';
-import type { EntryBodies } from '../journal/index.ts';
+import type { EntryBodies, RunNote } from '../journal/index.ts';
 import { podsAtRisk, workloadKey } from '../kinds/index.ts';
 import type { PodsClient, PodSays } from '../platform/index.ts';
 
@@ -21,7 +21,7 @@ export interface AskingInput {
   /** What the drill means to hit; nothing where others work. */
   readonly planned: readonly Target[];
   /** A line for the journal. */
-  note(text: string): void;
+  note(fact: RunNote): void;
 }
 
 /** A target of a load balancer is in no namespace. */
@@ -176,7 +176,7 @@ export class PodAsker implements PodAnswers {
     this.#queue.delete(uid);
     if (one) {
       this.#lastMs = this.#input.clock.now();
-      this.#put(one, this.#lastMs).catch((error: unknown) => this.#input.note(`${one.pod.name} is asked no more: ${messageOf(error)}`));
+      this.#put(one, this.#lastMs).catch((error: unknown) => this.#input.note({ code: 'not-watched', what: 'pod', name: one.pod.name, why: messageOf(error) }));
     }
     this.#arm();
   }

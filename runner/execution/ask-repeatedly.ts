@@ -1,5 +1,4 @@
-import { formatDuration } from '../../scenarios/duration.ts';
-import { messageOf, type Answer, type Clock } from '../core/index.ts';
+import { messageOf, timedOut, type Answer, type Clock } from '../core/index.ts';
 import type { ProbeStream } from '../kinds/index.ts';
 
 export interface StreamOptions {
@@ -49,7 +48,7 @@ const maxReasonLength = 120;
  */
 export function startStream(options: StreamOptions): RunningStream {
   const { stream, everyMs, timeoutMs, clock, record } = options;
-  const noAnswer: Answer = { value: stream.indirect ? 'unknown' : 'bad', why: `no answer within ${formatDuration(timeoutMs)}` };
+  const noAnswer: Answer = { value: stream.indirect ? 'unknown' : 'bad', why: timedOut(timeoutMs) };
   const { mostInFlight = Math.ceil(timeoutMs / everyMs) + 8 } = options;
   // In the order of asking, which is that of the deadlines too: one timer, for the first of them, serves all.
   const inFlight = new Set<Question>();

@@ -1,4 +1,5 @@
 import { messageOf, type Change, type Clock, type ClusterWatch, type Target, type WatchedCollection, type WatchedObject } from '../core/index.ts';
+import type { RunNote } from '../journal/index.ts';
 import { labelSelectorOf } from '../probes/index.ts';
 import { ClusterHistory, type ClusterHistoryInput } from './cluster-history.ts';
 
@@ -7,7 +8,7 @@ export interface FollowInput extends ClusterHistoryInput {
   readonly clock: Clock;
   /** What the plan means to hit: followed from the beginning, so that the state before is known. */
   readonly planned: readonly Target[];
-  note(text: string): void;
+  note(fact: RunNote): void;
 }
 
 /** How often it is looked whether something was hit, in milliseconds. */
@@ -34,7 +35,7 @@ export async function followCluster(input: FollowInput): Promise<() => void> {
     const wanted = new Map(merged(targets.flatMap(needsOf)).map((need) => [JSON.stringify(need), need]));
     const fresh = [...wanted].filter(([key]) => !followed.has(key));
     for (const [key] of fresh) followed.add(key);
-    await Promise.all(fresh.map(([, need]) => open(need).catch((error: unknown) => note(`what was hit can't be followed on Kubernetes: ${messageOf(error)}`))));
+    await Promise.all(fresh.map(([, need]) => open(need).catch((error: unknown) => note({ code: 'not-watched', what: 'cluster', why: messageOf(error) }))));
   };
   const open = async (need: Need): Promise<void> => {
     if (need.what === 'nodes') {
@@ -71,7 +72,7 @@ export async function followCluster(input: FollowInput): Promise<() => void> {
     if (!history.hasNewHits()) return;
     for (const look of looks) look(clock.now());
     // Those that were not planned so, as after another choice, are followed from here on at least.
-    follow(input.hit()).catch((error: unknown) => note(messageOf(error)));
+    follow(input.hit()).catch((error: unknown) => note({ code: 'not-watched', what: 'cluster', why: messageOf(error) }));
   };
   let takeBack = (): void => {};
   const tick = (): void => {

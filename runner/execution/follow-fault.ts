@@ -3,13 +3,13 @@ import type { Fault } from '../kinds/index.ts';
 import type { World } from '../platform/index.ts';
 
 export interface FollowInput {
-  /** The fault's id in the drill. */
-  readonly id: string;
   readonly fault: Pick<Fault, 'follow'>;
   readonly record: UndoRecord;
   readonly world: World;
   readonly clock: Clock;
   note(text: string): void;
+  /** Called if it can't be followed any further. */
+  lost(why: string): void;
 }
 
 /**
@@ -17,11 +17,11 @@ export interface FollowInput {
  *
  * @returns ends that; nothing is told any more once it resolves
  */
-export function followFault({ id, fault, record, world, clock, note }: FollowInput): () => Promise<void> {
+export function followFault({ fault, record, world, clock, note, lost }: FollowInput): () => Promise<void> {
   const over = new AbortController();
   const { signal } = over;
   const following = fault.follow?.(record, { world, clock, signal, note: (text) => void (signal.aborted || note(text)) }).catch((error: unknown) => {
-    if (!signal.aborted) note(`what becomes of ${id} is not told any more: ${messageOf(error)}`);
+    if (!signal.aborted) lost(messageOf(error));
   });
   return async () => {
     over.abort(new Error('the fault is undone'));

@@ -1,9 +1,8 @@
 import { actsOf } from '../../scenarios/acts.ts';
-import { formatDuration } from '../../scenarios/duration.ts';
 import type { FaultSpec, Scenario } from '../../scenarios/schema.ts';
 import { DeadlineExceeded, messageOf, Refused, type Clock, type Inventory, type Plan, type PlannedFault, type Target, type UndoRecord } from '../core/index.ts';
 import { maxFaultDurationMs } from '../environment/index.ts';
-import type { Journal } from '../journal/index.ts';
+import type { Journal, JournalWords } from '../journal/index.ts';
 import { needsOf, Strikes, type Kinds } from '../kinds/index.ts';
 import { describeSum, discover, longestFaultMs, namespacesHit, planFault, quorumSum, refusalsFor, responseRefusals, takenAtOnce, without, type GivenApproval } from '../planning/index.ts';
 import { actFor, type UnverifiedLink, type World } from '../platform/index.ts';
@@ -11,6 +10,7 @@ import { markedIn, undoFault } from '../recovery/index.ts';
 import { watchEffect, type EffectWatch } from './effect-watch.ts';
 import { followFault } from './follow-fault.ts';
 import { withInjectionDeadline } from './injection-deadline.ts';
+import { noteFact, Stop } from './record.ts';
 import { watchForStalls, type Stalls } from './stalls.ts';
 
 const lookEveryMs = 50;
@@ -34,6 +34,7 @@ export interface InjectorInput {
   readonly kinds: Kinds;
   readonly seed: number;
   readonly journal: Journal;
+  readonly words: JournalWords;
   readonly clock: Clock;
   readonly run: { readonly id: string; readonly drill: string };
   /** No injection starts once this aborts. */
@@ -41,7 +42,7 @@ export interface InjectorInput {
   /** Waits until every probe is good again, as at the end of a recovery. Throws when that takes too long. */
   whole(signal: AbortSignal): Promise<void>;
   /** Told when something could not be undone in its time. */
-  notUndone(why: string): void;
+  notUndone(): void;
 }
 
 /** What has to be undone. */
@@ -51,6 +52,11 @@ interface OpenFault {
   readonly beganMs: number;
   /** When its injection ran out of time, with a call under way that nobody hears of any more. */
   cutShortMs?: number;
+}
+
+interface LeftBroken {
+  readonly fault: string;
+  readonly why: string;
 }
 
 const nothing = (): void => {};
@@ -73,7 +79,7 @@ export class Injector {
   readonly #following = new Map<string, () => Promise<void>>();
   /** By fault: from the end of its injection until its undo begins. */
   readonly #inForce = new Map<string, { readonly kind: string; readonly fromMs: number; toMs: number }>();
-  readonly #leftBroken: string[] = [];
+  readonly #leftBroken: LeftBroken[] = [];
   /** By fault: takes back the clock's task that would undo it. */
   readonly #takeBack = new Map<string, () => void>();
   /** Ends with the last injection that was asked for. They take turns: the guard's sum must not change under one. */
@@ -113,8 +119,8 @@ export class Injector {
   }
 
   /** What could not be undone, with what a human must do. */
-  leftBroken(): readonly string[] {
-    return this.#leftBroken;
+  leftBroken(): readonly LeftBroken[] {
+    return [...this.#leftBroken];
   }
 
   /**
@@ -258,6 +264,7 @@ export class Injector {
               await journal.commit();
             },
             note: (text) => journal.append('note', { text }),
+            output: (text) => noteFact(this.#input, { code: 'output', text }),
             spare: (ids, why) => strikes.spare(ids, why),
             strike: async (ids, call) => {
               this.#requireAwake(spec.id, lookedMs);
@@ -270,7 +277,7 @@ export class Injector {
       strikes.end('failed');
       if (error instanceof DeadlineExceeded) open.cutShortMs = clock.now();
       journal.append('fault.failed', { fault: spec.id, error: messageOf(error) });
-      throw new Error(`fault ${spec.id} could not be injected: ${messageOf(error)}`, { cause: error });
+      throw new Stop('failed', { code: 'not-injected', fault: spec.id, why: messageOf(error) }, this.#input.words);
     }
     strikes.end('injected');
     if (!undo) strikes.restored();
@@ -280,7 +287,8 @@ export class Injector {
       const plan = { ...fault, targets: strikes.hit() };
       this.#effects.set(spec.id, watchEffect({ id: spec.id, fault: kind, plan, untilMs: spec.for === undefined ? undefined : clock.now() + spec.for, world, clock, run, journal }));
     }
-    this.#following.set(spec.id, followFault({ id: spec.id, fault: kind, record: open.record, world, clock, note: (text) => journal.append('note', { text }) }));
+    const lost = (why: string): void => noteFact(this.#input, { code: 'not-watched', what: 'fault', name: spec.id, why });
+    this.#following.set(spec.id, followFault({ fault: kind, record: open.record, world, clock, note: (text) => journal.append('note', { text }), lost }));
     if (undo) this.#undoInTime(spec);
   }
 
@@ -305,12 +313,12 @@ export class Injector {
   /** Whatever the drill still waits for, what has no `for` of its own ends when its time is over. */
   #undoInTime(spec: FaultSpec): void {
     if (spec.for !== undefined) return;
-    const { clock, scenario, world, journal } = this.#input;
+    const { clock, scenario, world } = this.#input;
     const lastsMs = maxFaultDurationMs(spec, scenario, world.environment);
     const undo = (): void => {
       if (!this.#open.some((open) => open.spec.id === spec.id)) return;
-      journal.append('note', { text: `fault ${spec.id} has lasted ${formatDuration(lastsMs)}, the longest that is allowed: it is undone` });
-      this.#undo(spec.id).catch((error: unknown) => journal.append('note', { text: `undo of ${spec.id}: ${messageOf(error)}` }));
+      noteFact(this.#input, { code: 'time-limit', fault: spec.id, lastedMs: lastsMs });
+      this.#undo(spec.id).catch((error: unknown) => noteFact(this.#input, { code: 'undo-error', fault: spec.id, why: messageOf(error) }));
     };
     this.#takeBack.set(spec.id, clock.schedule(clock.now() + lastsMs, undo));
   }
@@ -394,7 +402,7 @@ export class Injector {
     await this.#following.get(id)?.();
     journal.append('fault.undone', { fault: id, ...undone });
     if (undone.verified) return void strikes?.restored();
-    this.#leftBroken.push(`fault ${id}: ${undone.said}`);
-    this.#input.notUndone(`fault ${id}: ${undone.said}`);
+    this.#leftBroken.push({ fault: id, why: undone.said });
+    this.#input.notUndone();
   }
 }

@@ -1,5 +1,5 @@
 import { messageOf, withDeadline, type Clock, type Target, type Volume } from '../core/index.ts';
-import type { Milestone } from '../journal/index.ts';
+import type { Milestone, RunNote } from '../journal/index.ts';
 import { withRoles, type Activity, type PlatformView, type PlatformWatch, type World } from '../platform/index.ts';
 import { PlatformHistory } from './platform-history.ts';
 import { scalingActivities } from './scaling-activities.ts';
@@ -10,7 +10,7 @@ export interface PlatformWatchInput {
   /** What the faults have hit so far. */
   hit(): readonly Target[];
   milestone(milestone: Milestone): void;
-  note(text: string): void;
+  note(fact: RunNote): void;
 }
 
 /** Each API is asked this often, in milliseconds, and less often while nothing happens: they throttle. */
@@ -94,9 +94,9 @@ export async function watchPlatform({ world, clock, hit, milestone, note }: Plat
       try {
         await withDeadline(clock, timeoutMs, what, look);
       } catch (error) {
-        const text = `${what} could not be read: ${messageOf(error)}`;
-        if (!told.has(text) && !closed.signal.aborted) note(text);
-        told.add(text);
+        const why = messageOf(error);
+        if (!told.has(what + why) && !closed.signal.aborted) note({ code: 'unreadable', what, why });
+        told.add(what + why);
       }
       // In short naps: the pace changes as soon as something is hit.
       while (!closed.signal.aborted && clock.now() < startMs + pace()) {

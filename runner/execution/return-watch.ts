@@ -1,16 +1,17 @@
 import type { Scenario } from '../../scenarios/schema.ts';
 import { messageOf, type Clock, type Inventory, type Target } from '../core/index.ts';
-import type { EntryBodies } from '../journal/index.ts';
+import type { Absence, EntryBodies, RunNote } from '../journal/index.ts';
 import { needsOf, type Kinds } from '../kinds/index.ts';
 import { discover, namespacesHit } from '../planning/index.ts';
 import type { World } from '../platform/index.ts';
 import { failedJobs, failedRefreshes } from './given-up.ts';
+import { noteFact, type Recording } from './record.ts';
 import { stillMissing } from './still-missing.ts';
 
 /** Between two looks, in milliseconds: each lists the platform, which may be large. */
 const lookAgainMs = { first: 1_000, most: 10_000 };
 
-export interface ReturnWatchInput {
+export interface ReturnWatchInput extends Recording {
   readonly scenario: Scenario;
   readonly kinds: Kinds;
   readonly world: World;
@@ -21,8 +22,6 @@ export interface ReturnWatchInput {
   hit(): readonly Target[];
   /** As {@link Fault.missing}, of all faults so far. */
   missing(signal: AbortSignal): Promise<readonly string[]>;
-  /** A line for whoever wonders why the run goes on. */
-  note(text: string): void;
 }
 
 /** Looks whether what was hit is back. Probes may be good without it: writes need no more than a majority. */
@@ -47,8 +46,8 @@ export class ReturnWatch {
     const before = this.#last?.hits === targets.length && !this.#last.isBack ? this.#last : undefined;
     if (before && clock.now() < before.againMs) return false;
     this.found = await this.#look(targets, signal);
-    const isBack = this.complaint() === '';
-    if (!isBack && !before) this.#input.note(`the probes are good, and the run waits for what was hit: ${this.complaint()}`);
+    const isBack = this.absent().length === 0;
+    if (!isBack && !before) noteFact(this.#input, { code: 'waiting', absent: this.absent() });
     const pauseMs = before ? Math.min(lookAgainMs.most, 1.5 * before.pauseMs) : lookAgainMs.first;
     this.#last = { hits: targets.length, isBack, againMs: clock.now() + pauseMs, pauseMs };
     return isBack;
@@ -60,25 +59,28 @@ export class ReturnWatch {
     if (targets.length > 0) this.found = await this.#look(targets, signal);
   }
 
-  /** In a few words, what is missing; empty when nothing is known to be. */
-  complaint(): string {
-    return [...(this.found?.missing ?? []), ...(this.found?.unknown === undefined ? [] : [`whether all is back could not be seen: ${this.found.unknown}`])].join('; ');
+  /** What the last look found missing, or why it failed. */
+  absent(): readonly Absence[] {
+    const { absent = [], unknown } = this.found ?? {};
+    return unknown === undefined ? absent : [{ code: 'unchecked', why: unknown }];
   }
 
-  #noteOnce(text: string): void {
-    if (!this.#noted.has(text)) this.#input.note(text);
-    this.#noted.add(text);
+  #noteOnce(fact: RunNote): void {
+    const key = JSON.stringify(fact);
+    if (!this.#noted.has(key)) noteFact(this.#input, fact);
+    this.#noted.add(key);
   }
 
   async #look(targets: readonly Target[], signal: AbortSignal): Promise<EntryBodies['returned']> {
-    const { scenario, kinds, world, clock, inventory, missing } = this.#input;
+    const { scenario, kinds, world, clock, inventory, missing, words } = this.#input;
     const needs = { kubernetes: inventory.kubernetes !== undefined || needsOf(scenario, kinds).kubernetes, namespaces: namespacesHit(scenario, kinds, world.environment) };
     try {
-      const note = (text: string): void => this.#noteOnce(text);
+      const note = (fact: RunNote): void => this.#noteOnce(fact);
       const jobs = inventory.kubernetes ? failedJobs(targets, inventory.kubernetes, world, signal, note) : [];
       const refreshes = inventory.groups.length > 0 ? failedRefreshes(targets, this.#sinceMs, world, signal, note) : [];
-      const [now, ...others] = await Promise.all([discover(world, clock, needs, signal), missing(signal), jobs, refreshes]);
-      return { missing: [...stillMissing(targets, inventory, now.inventory), ...others.flat()] };
+      const [now, ofFaults, ...others] = await Promise.all([discover(world, clock, needs, signal), missing(signal), jobs, refreshes]);
+      const absent = [...stillMissing(targets, inventory, now.inventory), ...ofFaults.map((text): Absence => ({ code: 'recorded', text })), ...others.flat()];
+      return { missing: absent.map(words.absence), ...(absent.length > 0 && { absent }) };
     } catch (error) {
       signal.throwIfAborted();
       return { missing: [], unknown: messageOf(error) };

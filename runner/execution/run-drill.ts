@@ -3,7 +3,7 @@ import type { Scenario } from '../../scenarios/schema.ts';
 import { quoted } from '../../scenarios/shell.ts';
 import { ExpectedError, keepHeapSmall, realClock, Refused, type Counterpart, type Expectation, type Mask } from '../core/index.ts';
 import type { Environment } from '../environment/index.ts';
-import { keepReceipt, previousReceipt, requireSigning, signEnd, type DrillOrigin, type Entry, type Journal, type RunBy } from '../journal/index.ts';
+import { keepReceipt, previousReceipt, requireSigning, signEnd, type DrillOrigin, type Entry, type Journal, type JournalWords, type RunBy } from '../journal/index.ts';
 import { breaksNothing, judgeRun, withNotifications, type JudgedRun, type RunFacts } from '../judging/index.ts';
 import type { Kinds } from '../kinds/index.ts';
 import { exportTelemetry, notifierFor, type NoticeWords, type Notifier } from '../notifying/index.ts';
@@ -64,6 +64,7 @@ export interface Host {
   /** The engine deals in facts; these put them into words. */
   inWords(facts: RunFacts): JudgedRun;
   readonly noticeWords: NoticeWords;
+  readonly journalWords: JournalWords;
   /** When it is a pod. */
   readonly ownPlace?: OwnPlace | undefined;
 }
@@ -152,7 +153,7 @@ async function runLocked(input: DrillInput, holding: Holding): Promise<JudgedRun
   const approved = input.approved === undefined ? undefined : prepared.plan;
   const warnings = [...(prepared.warnings ?? []), ...(open === undefined ? [] : [open])];
   const by = { ...input.by, ...knownAs };
-  const outcome = await run({ ...input, ...prepared, warnings, platform, previous, by, world, journal, clock: realClock, versions, approved, interrupt: AbortSignal.any([input.interrupt, lock.ended, ...(mayLeave ? [lost] : [])]) });
+  const outcome = await run({ ...input, ...prepared, warnings, platform, previous, by, world, journal, words: host.journalWords, clock: realClock, versions, approved, interrupt: AbortSignal.any([input.interrupt, lock.ended, ...(mayLeave ? [lost] : [])]) });
   // Only who has seen everything restored sends the watchdog home: else it goes on once this run has ended.
   holding.isArmed = outcome === 'not-undone' && watchdog !== undefined;
   if (holding.isArmed && lost.aborted) say(`nobody goes on trying to undo what is left, as the watchdog is gone: firedrill recover ${quoted(folder)}`);

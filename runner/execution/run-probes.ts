@@ -1,8 +1,7 @@
-import { formatDuration } from '../../scenarios/duration.ts';
 import type { Scenario } from '../../scenarios/schema.ts';
 import { messageOf, type Answer, type Clock, type ClusterWatch, type Heartbeats, type Plan, type Target } from '../core/index.ts';
 import { wallsOf } from '../environment/index.ts';
-import { letterOf, type Journal, type Milestone, type RawObservation, type RawRequests } from '../journal/index.ts';
+import { letterOf, type Journal, type JournalWords, type Milestone, type RawObservation, type RawRequests, type RunNote } from '../journal/index.ts';
 import { rawWindow } from '../judging/index.ts';
 import { leasesOfNodes, type Kinds, type OpenProbe, type ProbeContext, type ProbeStream, type Turn } from '../kinds/index.ts';
 import { rightsOf, withZones } from '../planning/index.ts';
@@ -13,6 +12,7 @@ import { followCluster } from './follow-cluster.ts';
 import { followHeartbeats } from './heartbeats.ts';
 import { noteSilence } from './note-silence.ts';
 import { watchPlatform } from './platform-watch.ts';
+import { noteFact } from './record.ts';
 import { StreamState } from './stream-state.ts';
 import type { TakenByOthers } from './taken-by-others.ts';
 import { arrivalsAt } from './traffic/arrivals.ts';
@@ -29,6 +29,7 @@ export interface WatchingInput {
   readonly world: World;
   readonly kinds: Kinds;
   readonly journal: Journal;
+  readonly words: JournalWords;
   readonly clock: Clock;
   readonly run: { readonly id: string; readonly drill: string };
   /** What the faults have hit so far. */
@@ -67,6 +68,7 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
     others?.saw(told);
   };
   const note = (text: string): void => journal.append('note', { text });
+  const tell = (fact: RunNote): void => noteFact(input, fact);
   const stop = async (): Promise<void> => {
     for (const stopper of stoppers.splice(0).reverse()) await stopper();
   };
@@ -75,10 +77,10 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
     const asksAws = rightsOf([input.scenario], input.kinds, { environment: world.environment }).iam.length > 0;
     const platform: PlatformWatch | undefined = !world.environment.aws || !(asksAws || others)
       ? undefined
-      : await watchPlatform({ world, clock, hit, milestone, note }).catch((error: unknown) => {
+      : await watchPlatform({ world, clock, hit, milestone, note: tell }).catch((error: unknown) => {
           if (asksAws) throw error;
           // Nothing that was asked for depends on it.
-          note(`what becomes of machines is not told: ${messageOf(error)}`);
+          tell({ code: 'not-watched', what: 'machines', why: messageOf(error) });
           return undefined;
         });
     if (platform) stoppers.push(() => platform.close());
@@ -88,19 +90,19 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
     if (kubernetes) {
       stoppers.push(() => kubernetes.close());
       const planned = others?.followed ?? input.plan.faults.flatMap(({ targets }) => targets);
-      const unfollow = await followCluster({ cluster: kubernetes, clock, planned, hit, milestone, note });
+      const unfollow = await followCluster({ cluster: kubernetes, clock, planned, hit, milestone, note: tell });
       stoppers.push(async () => unfollow());
     }
-    const asked = await askServices({ ...input, kubernetes, note }, stoppers);
+    const asked = await askServices({ ...input, kubernetes, note: tell }, stoppers);
     const opened = await openAll({ ...input, platform, kubernetes, ...asked, milestone, note }, stoppers);
     let stalledMs = 0;
     const blind = recordBlindness(journal, (ms) => (stalledMs += ms));
     stoppers.push(await startLoads({ scenario: input.scenario, world, journal, clock, blind }));
     let phase = 0;
-    for (const { name, probe, everyMs, timeoutMs, isWall } of opened) {
+    for (const { name, kind, probe, everyMs, timeoutMs, isWall } of opened) {
       for (const stream of probe.streams) {
-        const state = new StreamState(name, stream.name, { everyMs, timeoutMs, isWall, delayMs: stream.delayMs });
-        if (stream.delayMs) note(`${stream.name} lags by up to ${formatDuration(stream.delayMs)}, so the run waits that much longer before it counts as recovered`);
+        const state = new StreamState(name, stream.name, { kind, everyMs, timeoutMs, isWall, delayMs: stream.delayMs });
+        if (stream.delayMs) tell({ code: 'lagging', stream: stream.name, delayMs: stream.delayMs });
         streams.push(state);
         const recorder = recordTo(journal, clock, name, state, stream);
         // Streams of one pace would all ask in the same instant and wait for each other: spread them over the interval.
@@ -115,7 +117,7 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
         });
       }
       for (const { name: streamName, sender, perSecond, answerOf } of probe.requests ?? []) {
-        const state = new StreamState(name, streamName, { everyMs, timeoutMs });
+        const state = new StreamState(name, streamName, { kind, everyMs, timeoutMs });
         streams.push(state);
         const recorder = recordTo(journal, clock, name, state);
         const record = (window: RequestWindow): void => recorder.counted(window, answerOf(window));
@@ -146,14 +148,14 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
 
 /** What tells more than Kubernetes does: how old its reports are, and what pods answer themselves. Each is done without where it can't be. */
 async function askServices(
-  { plan, scenario, kinds, world, clock, others, kubernetes, note }: WatchingInput & { readonly kubernetes: ClusterWatch | undefined; note(text: string): void },
+  { plan, scenario, kinds, world, clock, others, kubernetes, note }: WatchingInput & { readonly kubernetes: ClusterWatch | undefined; note(fact: RunNote): void },
   stoppers: (() => Promise<void>)[],
 ): Promise<{ heartbeats?: Heartbeats; answers?: PodAsker }> {
   const used = Object.values(scenario.probes).map(({ kind }) => kinds.probes[kind]);
   const cluster = used.some((kind) => kind?.asksPods) ? kubernetes : undefined;
   if (!cluster && !used.some((kind) => kind?.asksTargets)) return {};
   const mayListen = cluster && (await mayWe({ apiGroup: 'coordination.k8s.io', resource: 'leases', verb: 'watch', namespace: leasesOfNodes }, (await world.kubernetes()).connection));
-  if (mayListen === false) note(`how old reports of nodes are is not known: these credentials may not watch leases in ${leasesOfNodes}`);
+  if (mayListen === false) note({ code: 'leases-denied', namespace: leasesOfNodes });
   const heartbeats = cluster && mayListen ? await followHeartbeats(cluster, clock) : undefined;
   if (heartbeats) stoppers.push(async () => heartbeats.close());
   const planned = others ? [] : plan.faults.flatMap(({ targets }) => targets);
@@ -164,6 +166,7 @@ async function askServices(
 
 interface OpenedProbe {
   readonly name: string;
+  readonly kind: string;
   readonly probe: OpenProbe;
   readonly everyMs: number;
   readonly timeoutMs: number;
@@ -185,7 +188,7 @@ async function openAll(
     const own = { world, clock, run, name, timeoutMs, hit, changes, inForce, platform, kubernetes, heartbeats, answers, milestone, note, ...traces(context.journal, name, spec.kind) };
     const probe = await kind.open({ ...spec, ...withZones(spec, plan.zones) }, own);
     stoppers.push(() => probe.close());
-    opened.push({ name, probe, everyMs, timeoutMs, isWall: name in walls });
+    opened.push({ name, kind: spec.kind, probe, everyMs, timeoutMs, isWall: name in walls });
   }
   return opened;
 }

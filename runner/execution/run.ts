@@ -1,14 +1,14 @@
-import { formatDuration } from '../../scenarios/duration.ts';
 import type { Scenario } from '../../scenarios/schema.ts';
-import { messageOf, time, type Clock, type Plan } from '../core/index.ts';
+import { messageOf, type Clock, type Plan } from '../core/index.ts';
 import { maskHeaders, maskSecrets } from '../environment/index.ts';
-import { journalVersion, judgingRules, recordChanges, type Approval, type DrillOrigin, type Journal, type Outcome, type PhaseName, type RunBy } from '../journal/index.ts';
+import { journalVersion, judgingRules, recordChanges, type Absence, type Approval, type DrillOrigin, type Ending, type Journal, type JournalWords, type Outcome, type PhaseName, type RunBy, type Trouble } from '../journal/index.ts';
 import type { Kinds } from '../kinds/index.ts';
 import type { Prepared } from '../planning/index.ts';
 import type { World } from '../platform/index.ts';
 import { Injector } from './inject.ts';
 import { noteSleep } from './note-sleep.ts';
-import { endedByHand, observeOthers } from './observe-others.ts';
+import { observeOthers } from './observe-others.ts';
+import { noteFact, Stop, type Recording } from './record.ts';
 import { ReturnWatch } from './return-watch.ts';
 import { startWatching, type Watching } from './run-probes.ts';
 import type { StreamState } from './stream-state.ts';
@@ -16,6 +16,8 @@ import { takenByOthers } from './taken-by-others.ts';
 
 /** How often the engine looks at what the probes say, in milliseconds. */
 const lookEveryMs = 50;
+/** If firedrill stalls for more than this share of the baseline, the stalls alone can break every streak. */
+const muchStill = 0.1;
 
 export interface RunInput extends Prepared {
   readonly scenario: Scenario;
@@ -26,6 +28,7 @@ export interface RunInput extends Prepared {
   readonly seed: number;
   readonly id: string;
   readonly journal: Journal;
+  readonly words: JournalWords;
   readonly clock: Clock;
   readonly versions: { readonly firedrill: string; readonly node: string };
   /** Somebody has approved this plan, and nothing else may be broken. */
@@ -46,22 +49,13 @@ export interface RunInput extends Prepared {
 /** How a run ended, and why. */
 interface End {
   readonly outcome: Outcome;
-  readonly reason: string;
+  readonly because: Ending;
 }
 
 /** What was broken, and whether it is back. */
 interface Hit {
   readonly injector: Injector;
   readonly back: ReturnWatch;
-}
-
-/** Why a run ends before its time; the reason of the signal that stops it. */
-class Stop extends Error {
-  readonly outcome: Outcome;
-  constructor(outcome: Outcome, reason: string) {
-    super(reason);
-    this.outcome = outcome;
-  }
 }
 
 /**
@@ -71,10 +65,10 @@ class Stop extends Error {
  * @returns how the run ended
  */
 export async function run(input: RunInput): Promise<Outcome> {
-  const { journal, scenario, interrupt } = input;
+  const { journal, words, scenario, interrupt } = input;
   const stopping = new AbortController();
-  const onInterrupt = (): void => stopping.abort(new Stop('interrupted', messageOf(interrupt.reason)));
-  const onJournalFailed = (): void => stopping.abort(new Stop('failed', messageOf(journal.failed.reason)));
+  const onInterrupt = (): void => stopping.abort(new Stop('interrupted', quoting(interrupt.reason), words));
+  const onJournalFailed = (): void => stopping.abort(new Stop('failed', quoting(journal.failed.reason), words));
   interrupt.addEventListener('abort', onInterrupt, { once: true });
   journal.failed.addEventListener('abort', onJournalFailed, { once: true });
   if (interrupt.aborted) onInterrupt();
@@ -86,10 +80,10 @@ export async function run(input: RunInput): Promise<Outcome> {
   let watching: Watching | undefined;
   const whole = (signal: AbortSignal): Promise<void> => waitUntilHealthy(input, watching?.streams ?? [], { injector, back }, signal);
   // What can't be undone is the watchdog's as soon as this run has ended: nothing more is broken, and no recovery waited for.
-  const notUndone = (why: string): void => stopping.abort(new Stop('not-undone', why));
+  const notUndone = (): void => stopping.abort(new Stop('not-undone', { code: 'not-undone', faults: injector.leftBroken() }, words));
   const injector: Injector = new Injector({ ...input, run: names, stopping: stopping.signal, whole, notUndone });
   const others = takenByOthers({ ...input, environment: input.world.environment });
-  const back: ReturnWatch = new ReturnWatch({ ...input, hit: () => others?.taken() ?? injector.hit(), missing: (signal) => injector.missing(signal), note: (text) => journal.append('note', { text }) });
+  const back: ReturnWatch = new ReturnWatch({ ...input, hit: () => others?.taken() ?? injector.hit(), missing: (signal) => injector.missing(signal) });
   const endNotes = noteSleep(input);
   let end: End;
   try {
@@ -104,23 +98,24 @@ export async function run(input: RunInput): Promise<Outcome> {
   }
   await injector.stopLooking();
   enter(journal, 'done');
-  await stopWatching(watching, journal);
+  await stopWatching(watching, input);
   endNotes();
   const left = injector.leftBroken();
-  if (left.length > 0) end = { outcome: 'not-undone', reason: left.join('; ') };
+  if (left.length > 0) end = { outcome: 'not-undone', because: { code: 'not-undone', faults: left } };
   interrupt.removeEventListener('abort', onInterrupt);
   journal.failed.removeEventListener('abort', onJournalFailed);
   recordCalls(input);
-  journal.append('run.ended', end);
+  journal.append('run.ended', { outcome: end.outcome, reason: words.ending(end.because), because: end.because });
   return end.outcome;
 }
 
 async function goThroughPhases(
-  { journal, scenario, clock, interrupt }: RunInput,
+  input: RunInput,
   { streams: all, stalledMs, begin }: Watching,
   hit: Hit,
   stopping: AbortController,
 ): Promise<End> {
+  const { journal, scenario, clock, interrupt } = input;
   const { injector, back } = hit;
   const onlyMeasures = scenario.faults.length === 0;
   let streams = all;
@@ -130,11 +125,12 @@ async function goThroughPhases(
   while (!streams.every((stream) => stream.isSteady(baseline.for, clock.now()))) {
     const tookMs = clock.now() - fromMs;
     if (tookMs > baseline.within) {
-      const reason = noBaseline(streams, baseline, { tookMs, stalledMs: stalledMs() });
+      const stalled = stalledMs() > muchStill * tookMs && { stalled: { forMs: stalledMs(), ofMs: tookMs } };
+      const unsteady = { forMs: baseline.for, withinMs: baseline.within, troubles: troublesOf(streams), ...stalled };
       // Where nothing is to be broken, what is down already keeps nobody from measuring the rest.
       const steady = onlyMeasures ? streams.filter((stream) => stream.isSteady(baseline.for, clock.now())) : [];
-      if (steady.length === 0) return { outcome: 'no-baseline', reason };
-      journal.append('note', { text: `the rest is measured all the same: ${reason}` });
+      if (steady.length === 0) return { outcome: 'no-baseline', because: { code: 'no-baseline', ...unsteady } };
+      noteFact(input, { code: 'partial-baseline', ...unsteady });
       streams = steady;
       break;
     }
@@ -143,9 +139,9 @@ async function goThroughPhases(
 
   begin();
   enter(journal, 'inject');
-  const endConditions = watchStopConditions({ journal, scenario, clock }, streams, stopping);
+  const endConditions = watchStopConditions(input, streams, stopping);
   try {
-    if (onlyMeasures) await observeOthers({ journal, scenario, clock }, stopping.signal);
+    if (onlyMeasures) await observeOthers(input, stopping.signal);
     else await injector.injectAll();
     // What is undone before it took effect has shown nothing.
     if (injector.hasOpen()) await injector.effectsSeen(stopping.signal);
@@ -154,14 +150,13 @@ async function goThroughPhases(
     const isWhole = await becomesHealthy({ scenario, clock }, streams, hit, stopping.signal);
     if (!isWhole) await back.lastLook(stopping.signal);
     if (back.found) journal.append('returned', back.found);
-    const reason = `the recovery timeout of ${formatDuration(recovery.timeout)} was over: ${complaints(streams, back) || 'all was good again only just then'}`;
-    const lost = streams.filter(({ isLost }) => isLost);
-    const all = lost.length === 0 ? 'every probe was good again' : `${complaints(lost)}: lost for good, and not waited for; all else was good again`;
-    return { outcome: 'finished', reason: isWhole ? all : reason };
+    if (isWhole) return { outcome: 'finished', because: { code: 'recovered', lost: troublesOf(streams.filter(({ isLost }) => isLost)) } };
+    return { outcome: 'finished', because: { code: 'recovery-timeout', timeoutMs: recovery.timeout, troubles: troublesOf(streams), absent: back.absent() } };
   } catch (error) {
     const byHand = onlyMeasures && stopping.signal.reason instanceof Stop && stopping.signal.reason.outcome === 'interrupted';
     if (!byHand) throw error;
-    return endedByHand(interrupt, complaints(streams));
+    // What was seen until then is judged as it is.
+    return { outcome: 'finished', because: { code: 'ended-by-hand', why: messageOf(interrupt.reason), troubles: troublesOf(streams) } };
   } finally {
     endConditions();
   }
@@ -195,7 +190,7 @@ async function becomesHealthy(
   while (clock.now() < untilMs) {
     if (injector.isLooking()) restart();
     else if (isSteady()) {
-      const wasMissing = back.complaint() !== '';
+      const wasMissing = back.absent().length > 0;
       if (await back.isBack(signal)) {
         if (!wasMissing && isSteady()) return true;
         // What has just come back has to stay, too.
@@ -210,12 +205,13 @@ async function becomesHealthy(
 /** Between two targets of a rolling fault. */
 async function waitUntilHealthy(input: RunInput, streams: readonly StreamState[], hit: Hit, signal: AbortSignal): Promise<void> {
   const isWhole = await becomesHealthy(input, streams, hit, signal);
+  const halt = (at: 'timeout' | 'loss' | 'open-wall', troubled: readonly StreamState[], absent: readonly Absence[] = []): Stop =>
+    new Stop('failed', { code: 'halted', at, timeoutMs: input.scenario.recovery.timeout, troubles: troublesOf(troubled), absent }, input.words);
   const lost = streams.filter(({ isLost }) => isLost);
-  if (lost.length > 0) throw new Error(`lost for good, so nothing more is broken: ${complaints(lost)}`);
+  if (lost.length > 0) throw halt('loss', lost);
   const open = streams.filter(({ isWall, value }) => isWall && value === 'bad');
-  if (open.length > 0) throw new Error(`a wall is open, so nothing more is broken: ${complaints(open)}`);
-  if (isWhole) return;
-  throw new Error(`not healthy again within ${formatDuration(input.scenario.recovery.timeout)}, so nothing more is broken: ${complaints(streams, hit.back)}`);
+  if (open.length > 0) throw halt('open-wall', open);
+  if (!isWhole) throw halt('timeout', streams, hit.back.absent());
 }
 
 /**
@@ -224,7 +220,7 @@ async function waitUntilHealthy(input: RunInput, streams: readonly StreamState[]
  * @returns a function that ends the watching
  */
 function watchStopConditions(
-  { journal, scenario, clock }: Pick<RunInput, 'journal' | 'scenario' | 'clock'>,
+  { journal, words, scenario, clock }: RunInput,
   streams: readonly StreamState[],
   stopping: AbortController,
 ): () => void {
@@ -233,9 +229,10 @@ function watchStopConditions(
     for (const { probe, badFor } of scenario.abort) {
       const bad = streams.find((stream) => stream.probe === probe && clock.now() - (stream.badSince ?? Infinity) >= badFor);
       if (!bad || stopping.signal.aborted) continue;
-      const reason = `${bad.name} was bad for ${formatDuration(badFor)}: ${bad.why}`;
-      journal.append('abort', { reason });
-      stopping.abort(new Stop('aborted', reason));
+      // Its last answer may be unknown: that doesn't end a bad streak.
+      const because: Ending = { code: 'stop-condition', trouble: { ...bad.trouble()!, value: 'bad' }, badForMs: badFor };
+      journal.append('abort', { reason: words.ending(because), because });
+      stopping.abort(new Stop('aborted', because, words));
     }
     if (!stopping.signal.aborted) takeBack = clock.schedule(clock.now() + lookEveryMs, look);
   };
@@ -244,20 +241,23 @@ function watchStopConditions(
 }
 
 /** A probe that does not close cleanly is worth a line, and no more: what was measured stays true. */
-async function stopWatching(watching: Watching | undefined, journal: Journal): Promise<void> {
+async function stopWatching(watching: Watching | undefined, recording: Recording): Promise<void> {
   try {
     await watching?.stop();
   } catch (error) {
-    journal.append('note', { text: `a probe did not close cleanly: ${messageOf(error)}` });
+    noteFact(recording, { code: 'close-error', why: messageOf(error) });
   }
 }
 
 function endOf(error: unknown): End {
-  if (error instanceof Stop) return { outcome: error.outcome, reason: error.message };
-  return { outcome: 'failed', reason: messageOf(error) };
+  return error instanceof Stop ? error : { outcome: 'failed', because: quoting(error) };
 }
 
-function recordStart({ journal, scenario, source, world, seed, id, versions, command, platform, by, drillFile, previous, plan, planHash, expects = [], counterparts = [], approval, warnings = [], unverified = [], allowProtected }: RunInput): void {
+function quoting(error: unknown): Ending {
+  return { code: 'recorded', text: messageOf(error) };
+}
+
+function recordStart({ journal, words, scenario, source, world, seed, id, versions, command, platform, by, drillFile, previous, plan, planHash, expects = [], counterparts = [], approval, warnings = [], unverified = [], allowProtected }: RunInput): void {
   journal.append('run.started', {
     version: journalVersion,
     rules: judgingRules,
@@ -277,11 +277,9 @@ function recordStart({ journal, scenario, source, world, seed, id, versions, com
     planHash,
     ...(approval && { approval: recorded(approval) }),
   });
-  if (allowProtected !== undefined) {
-    journal.append('note', { text: `environment ${allowProtected} may be broken because --allow-protected was typed; the command that runs this again leaves it out: it is typed each time` });
-  }
+  if (allowProtected !== undefined) noteFact({ journal, words }, { code: 'protected', environment: allowProtected });
   journal.append('plan', { plan, ...(expects.length > 0 && { expects }), ...(counterparts.length > 0 && { counterparts }) });
-  for (const text of warnings) journal.append('note', { text: `warning: ${text}` });
+  for (const text of warnings) noteFact({ journal, words }, { code: 'warning', text });
 }
 
 /** What was found out about it besides has let it pass. */
@@ -299,19 +297,6 @@ function enter(journal: Journal, phase: PhaseName): void {
   journal.append('phase', { phase });
 }
 
-/** Of its time: a harness that stalls for longer breaks streaks by itself. */
-const muchStill = 0.1;
-
-function noBaseline(streams: readonly StreamState[], baseline: Scenario['baseline'], { tookMs, stalledMs }: { tookMs: number; stalledMs: number }): string {
-  const still = `firedrill itself got no processor time for ${time(stalledMs)} of ${time(tookMs)}: its machine is too busy`;
-  const causes = [stalledMs > muchStill * tookMs ? still : '', complaints(streams)].filter(Boolean);
-  const what = causes.join('; ') || 'the probes were not good without a break';
-  return `no steady state of ${formatDuration(baseline.for)} within ${formatDuration(baseline.within)}: ${what}`;
-}
-
-function complaints(streams: readonly StreamState[], back?: ReturnWatch): string {
-  return [...streams, ...(back ? [back] : [])]
-    .map((one) => one.complaint())
-    .filter(Boolean)
-    .join('; ');
+function troublesOf(streams: readonly StreamState[]): Trouble[] {
+  return streams.flatMap((stream) => stream.trouble() ?? []);
 }

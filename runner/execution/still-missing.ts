@@ -1,16 +1,18 @@
-import { count, shortName, type Cluster, type Group, type Inventory, type Target } from '../core/index.ts';
+import { shortName, type Cluster, type Group, type Inventory, type Target } from '../core/index.ts';
+import type { Absence } from '../journal/index.ts';
 import { workloadKey } from '../kinds/index.ts';
 
 /**
- * What was hit and is not as it was before the first fault, each in a clause: what this is about is whatever stood there, and not the very machine or
+ * What was hit and is not as it was before the first fault: what this is about is whatever stood there, and not the very machine or
  * pod. What was down before is not missed, nor what nobody replaces (a machine of no group, a pod of no workload). Where somebody else wants
  * fewer by now, fewer are enough.
  */
-export function stillMissing(hit: readonly Target[], before: Inventory, now: Inventory): string[] {
-  return [...new Set([...members(hit, before, now), ...machines(hit, before, now), ...workloads(hit, before, now)])];
+export function stillMissing(hit: readonly Target[], before: Inventory, now: Inventory): Absence[] {
+  const all = [...members(hit, before, now), ...machines(hit, before, now), ...workloads(hit, before, now)];
+  return [...new Map(all.map((one) => [JSON.stringify(one), one])).values()];
 }
 
-function members(hit: readonly Target[], { etcd: had }: Inventory, { etcd: has }: Inventory): string[] {
+function members(hit: readonly Target[], { etcd: had }: Inventory, { etcd: has }: Inventory): Absence[] {
   if (!had || !has) return [];
   const wanted = had.members.filter(({ status }) => status !== undefined);
   const there = has.members.filter(({ status }) => status !== undefined);
@@ -21,30 +23,30 @@ function members(hit: readonly Target[], { etcd: had }: Inventory, { etcd: has }
   return wanted.flatMap((member) => {
     if (!lost.has(member.id) || isBack(member)) return [];
     const silence = has.members.find(({ id }) => id === member.id)?.silence;
-    return [`etcd member ${member.name || member.id} ${silence === undefined ? 'is gone' : `does not answer (${silence})`}`];
+    return [{ code: 'member', name: member.name || member.id, why: silence }];
   });
 }
 
-function machines(hit: readonly Target[], before: Inventory, now: Inventory): string[] {
-  const short = new Map(now.groups.flatMap((group) => {
+function machines(hit: readonly Target[], before: Inventory, now: Inventory): Absence[] {
+  const short = new Map(now.groups.flatMap((group): [string, Absence][] => {
     const had = before.groups.find(({ name }) => name === group.name);
     // Who may launch nothing replaces nothing.
     if (!had || group.suspended.includes('Launch')) return [];
     const [wanted, there] = [Math.min(inService(had), group.desired), inService(group)];
-    return there < wanted ? [[group.name, `group ${shortName(group.name)} has ${there} of ${count(wanted, 'machine')} in service`] as const] : [];
+    return there < wanted ? [[group.name, { code: 'group', name: shortName(group.name), counts: 'machines', has: there, of: wanted }]] : [];
   }));
-  return hit.flatMap(({ kind, id, name, group, node, survives }) => {
+  return hit.flatMap(({ kind, id, name, group, node, survives }): Absence | Absence[] => {
     if (kind !== 'instance' && kind !== 'node') return [];
     const [was, is] = [before, now].map(({ instances }) => instances.find((one) => one.id === id)?.state);
     if (was === 'running' && is !== 'running') {
       if (group !== undefined) return short.get(group) ?? nodesOf(group, before, now);
-      return survives ? [`machine ${name} is ${is ?? 'gone'}`] : [];
+      return survives ? [{ code: 'machine', name, state: is }] : [];
     }
     const [had, has] = [before, now].map(({ kubernetes }) => kubernetes?.nodes.find((one) => one.name === node));
     if (!had?.ready || !now.kubernetes) return [];
-    if (!has) return survives ? [`node ${shortName(had.name)} is gone`] : [];
-    if (!has.ready) return [`node ${shortName(had.name)} is not ready`];
-    return has.unschedulable && !had.unschedulable ? [`node ${shortName(had.name)} takes no pods`] : [];
+    if (!has) return survives ? [{ code: 'node', name: shortName(had.name), state: 'gone' }] : [];
+    if (!has.ready) return [{ code: 'node', name: shortName(had.name), state: 'not ready' }];
+    return has.unschedulable && !had.unschedulable ? [{ code: 'node', name: shortName(had.name), state: 'cordoned' }] : [];
   });
 }
 
@@ -54,14 +56,14 @@ function inService({ members }: Group): number {
 }
 
 /** A machine that runs may be no node yet. */
-function nodesOf(group: string, before: Inventory, now: Inventory): string[] {
+function nodesOf(group: string, before: Inventory, now: Inventory): Absence[] {
   const [had, has] = [before, now].map(({ instances, kubernetes }) => {
     const own = new Set(instances.flatMap((one) => (one.group === group && one.state === 'running' ? [one.id] : [])));
     return { machines: own.size, nodes: kubernetes?.nodes.filter(({ ready, instanceId }) => ready && own.has(instanceId ?? '')).length };
   }) as [Standing, Standing];
   if (had.nodes === undefined || has.nodes === undefined) return [];
   const wanted = Math.min(had.nodes, has.machines);
-  return has.nodes < wanted ? [`group ${shortName(group)} has ${has.nodes} of ${count(wanted, 'node')} ready`] : [];
+  return has.nodes < wanted ? [{ code: 'group', name: shortName(group), counts: 'nodes', has: has.nodes, of: wanted }] : [];
 }
 
 interface Standing {
@@ -69,7 +71,7 @@ interface Standing {
   readonly nodes: number | undefined;
 }
 
-function workloads(hit: readonly Target[], { kubernetes: had }: Inventory, { kubernetes: has }: Inventory): string[] {
+function workloads(hit: readonly Target[], { kubernetes: had }: Inventory, { kubernetes: has }: Inventory): Absence[] {
   if (!had || !has) return [];
   const lost = new Set([...hit.flatMap(({ namespace, workload }) => (workload === undefined ? [] : [workloadKey({ namespace, workload })])), ...onNodes(hit, had)]);
   const now = new Map(has.workloads.map((one) => [workloadKey({ namespace: one.namespace, workload: one.ref }), one]));
@@ -77,7 +79,7 @@ function workloads(hit: readonly Target[], { kubernetes: had }: Inventory, { kub
     const there = now.get(workloadKey({ namespace, workload: ref }));
     if (!there || !lost.has(workloadKey({ namespace, workload: ref }))) return [];
     const wanted = Math.min(ready, there.desired);
-    return there.ready < wanted ? [`${ref} in ${namespace} has ${there.ready} of ${count(wanted, 'pod')} ready`] : [];
+    return there.ready < wanted ? [{ code: 'workload', namespace, name: ref, has: there.ready, of: wanted }] : [];
   });
 }
 

@@ -1,4 +1,5 @@
 import type { Value } from '../core/index.ts';
+import type { Trouble } from '../journal/index.ts';
 import { longestLateMs, toleratedMs } from '../judging/index.ts';
 
 /** What the judge calls late by more than this share of its measure ends a streak here: the judge must not see less of one. */
@@ -27,11 +28,13 @@ export class StreamState {
   /** The longest stretches, without anything known and without a good answer, that break no streak, as for the judge. */
   readonly #toleratedMs: number;
   readonly #lateMs: number;
+  readonly #kind: string;
 
   /** @param pace of the probe, in milliseconds */
-  constructor(probe: string, name: string, pace: { readonly everyMs: number; readonly timeoutMs: number; readonly isWall?: boolean; readonly delayMs?: number | undefined }) {
+  constructor(probe: string, name: string, pace: { readonly kind?: string; readonly everyMs: number; readonly timeoutMs: number; readonly isWall?: boolean; readonly delayMs?: number | undefined }) {
     this.delayMs = pace.delayMs ?? 0;
     this.isWall = pace.isWall ?? false;
+    this.#kind = pace.kind ?? '';
     this.probe = probe;
     this.name = name;
     this.#toleratedMs = toleratedMs(pace);
@@ -76,9 +79,9 @@ export class StreamState {
     this.goodSince = undefined;
   }
 
-  /** In a few words, what is wrong; empty when nothing is. */
-  complaint(): string {
-    if (this.value === 'good') return '';
-    return `${this.name} is ${this.value ?? 'not answered yet'}${this.why ? `: ${this.why}` : ''}`;
+  /** What is wrong; undefined when nothing is. */
+  trouble(): Trouble | undefined {
+    if (this.value === 'good') return undefined;
+    return { stream: this.name, kind: this.#kind, ...(this.isWall && { isWall: true }), value: this.value ?? 'unanswered', why: this.why };
   }
 }

@@ -4,6 +4,7 @@ import { counterpartSchema, counts, expectationSchema, flag, list, number, passe
 import type { Environment, Occasion } from '../environment/index.ts';
 import type { ChangedService } from '../platform/index.ts';
 import { approvalSchema, drillOriginSchema, runBySchema } from './responsibility.ts';
+import type { Absence, Ending, RunNote } from './run-facts.ts';
 
 // Every time in an entry is in milliseconds on the run's clock.
 
@@ -14,6 +15,8 @@ const detail = z.record(text, z.union([text, number, z.boolean(), z.null()]));
 const undo: z.ZodType<UndoRecord> = z.record(text, z.unknown());
 /** It happened between these two. */
 const between = { notYet: number, seen: number };
+/** Stands beside its text. A newer version may know more codes, which doesn't make the entry damaged: its text is read then. */
+const coded = <Fact>() => passedOn<Fact>({ code: text });
 
 export const scenarioSchema = passedOn<Scenario>({
   name: text,
@@ -151,8 +154,8 @@ export const entrySchemas = {
   'fault.amended': z.object({ fault: text, undo }),
   'fault.failed': z.object({ fault: text, error: text }),
   'fault.undone': undoneSchema.extend({ fault: text }),
-  /** Once all probes were good again, or time was up: what was hit and wasn't back, a clause each. `unknown`: why nobody could check. */
-  returned: z.object({ missing: list(text), unknown: text.optional() }),
+  /** Once all probes were good again, or time was up: what was hit and wasn't back, a clause each, and as facts in `absent`. `unknown`: why nobody could check. */
+  returned: z.object({ missing: list(text), absent: list(coded<Absence>()).optional(), unknown: text.optional() }),
   /** A probe is about to leave something on the platform; `undo` says how to remove it. */
   'probe.leaves': z.object({ probe: text, kind: text, says: text, undo }),
   'probe.cleaned': z.object({ probe: text, verified: z.boolean(), said: text }),
@@ -183,16 +186,16 @@ export const entrySchemas = {
   /** firedrill's own process stalled, and couldn't observe. */
   blind: z.object({ from: number, to: number }),
   milestone: milestoneSchema,
-  abort: z.object({ reason: text }),
+  abort: z.object({ reason: text, because: coded<Ending>().optional() }),
   /** `clockSetMs`: how far somebody has set the clock on the wall, where that is the news. */
-  note: z.object({ text, clockSetMs: number.optional() }),
+  note: z.object({ text, fact: coded<RunNote>().optional(), clockSetMs: number.optional() }),
   /** A call that changed something, or tried to. `from`: when it was sent. */
   change: changeSchema.extend({ from: number, fault: text.optional(), during: actSchema.optional() }),
   /** `outcome`: `delivered`, or why the message wasn't. The one about the verdict comes after `run.ended`. */
   notification: z.object({ to: text, about: text as z.ZodType as z.ZodType<Occasion>, outcome: text }),
   /** Requests to AWS in the whole run, retries included. */
   calls: callsSchema,
-  'run.ended': z.object({ outcome: outcomeSchema, reason: text }),
+  'run.ended': z.object({ outcome: outcomeSchema, reason: text, because: coded<Ending>().optional() }),
 };
 
 /** What every line has. `hash` covers this entry and all lines before it (`line-hash.ts`); early versions of firedrill didn't write it. */

@@ -13,6 +13,7 @@ export { readOnce, type ReadOnce } from './read-once.ts';
 export { receiptOf, receiptsIn, whyNotAsIn, type Receipt } from './receipts.ts';
 export { recordChanges } from './record-changes.ts';
 export { approvalSchema, drillOriginSchema, runBySchema, type Approval, type DrillOrigin, type RunBy } from './responsibility.ts';
+export { absenceSchema, endingSchema, runNotes, runNoteSchema, type Absence, type Ending, type JournalWords, type RunNote, type Trouble } from './run-facts.ts';
 export { isRunId, partsOfRunName, runId, runStamp } from './run-name.ts';
 export { requireSigning, signEnd } from './signatures.ts';
 export { verifyRun, type VerifiedRun } from './verify-run.ts';

@@ -1,6 +1,6 @@
 import { actsOf } from '../../scenarios/acts.ts';
 import { ExpectedError, type Bar, type Counterpart, type Expectation, type Plan, type Target } from '../core/index.ts';
-import { entryOrder, journalVersion, timeOf, type Entry, type EntryBodies, type Milestone, type PhaseName } from '../journal/index.ts';
+import { absenceSchema, endingSchema, entryOrder, journalVersion, runNoteSchema, timeOf, type Ending, type Entry, type EntryBodies, type Milestone, type PhaseName } from '../journal/index.ts';
 import type { RequestWindow } from '../platform/index.ts';
 import type { JudgedChange, Note } from './judged-run.ts';
 import { workOfCommand } from './measured.ts';
@@ -224,10 +224,10 @@ export function readHistory(entries: Iterable<Entry>): History {
       case 'probe.cleaned':
         break;
       case 'abort':
-        notes.push({ atMs, fact: { code: 'stop-condition', reason: entry.reason } });
+        notes.push({ atMs, fact: { code: 'stop-condition', reason: entry.reason, ...endingIn(entry) } });
         break;
       case 'note':
-        notes.push({ atMs, fact: noteIn(entry.text, hasCommand) });
+        notes.push({ atMs, fact: runNoteSchema.safeParse(entry.fact).data ?? noteIn(entry.text, hasCommand) });
         break;
       case 'change': {
         const { service, action, target, requestId, outcome, from, fault = null, during = null } = entry;
@@ -240,13 +240,13 @@ export function readHistory(entries: Iterable<Entry>): History {
         break;
       }
       case 'returned':
-        returned = { missing: entry.missing, ...(entry.unknown === undefined ? {} : { unknown: entry.unknown }) };
+        returned = { missing: entry.missing, absent: absenceSchema.array().safeParse(entry.absent).data, ...(entry.unknown === undefined ? {} : { unknown: entry.unknown }) };
         break;
       case 'calls':
         calls = { byAction: entry.byAction, mostInASecond: entry.mostInASecond };
         break;
       case 'run.ended':
-        ended = { outcome: entry.outcome, reason: entry.reason };
+        ended = { outcome: entry.outcome, reason: entry.reason, ...endingIn(entry) };
         break;
       default:
         unknownTypes.add(String((entry as { type?: unknown }).type));
@@ -293,6 +293,12 @@ export function readHistory(entries: Iterable<Entry>): History {
     asked,
     silent,
   };
+}
+
+/** Left out where the journal has only the text, or a code that this version doesn't know. */
+function endingIn(entry: EntryBodies['abort']): { because?: Ending } {
+  const because = endingSchema.safeParse(entry.because).data;
+  return because ? { because } : {};
 }
 
 /**

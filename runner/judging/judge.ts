@@ -43,7 +43,7 @@ export const judge = (entries: Iterable<Entry>, options: JudgeOptions = {}): Run
 /** The same, of a journal that has been read. */
 export function judgeHistory(read: History, { recorded, observations = false }: JudgeOptions): RunFacts {
   const history = withNotices(read);
-  const consistency = history.recorded.map(({ probe }) => judgeRecorded(probe, recorded?.get(probe) ?? { why: 'its history is not there' }, history.firstFaultAt));
+  const consistency = history.recorded.map(({ probe }) => judgeRecorded(probe, recorded?.get(probe) ?? { why: undefined }, history.firstFaultAt));
   const { started, ended, endMs, milestones, plan } = history;
   const { scenario } = started;
   const recoveries = waterfall(history);
@@ -74,6 +74,7 @@ export function judgeHistory(read: History, { recorded, observations = false }: 
       endMs,
       outcome: ended?.outcome ?? null,
       outcomeReason: ended?.reason ?? '',
+      ...(ended?.because && { ending: ended.because }),
       ...(url !== null && { reportUrl: url }),
       ...(started.platform && { platform: started.platform }),
       ...(started.by && { by: started.by }),

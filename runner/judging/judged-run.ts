@@ -1,9 +1,9 @@
 import { z } from 'zod';
 import { sloForms, type Slo } from '../../scenarios/schema.ts';
-import type { JudgedConsistency } from '../consistency/index.ts';
+import { counterexampleSchema, findingSchema, type JudgedConsistency } from '../consistency/index.ts';
 import { counterpartSchema, exitCodes, expectationSchema, list, number, passedOn, targetSchema, text, wellAgainSchema, type Value } from '../core/index.ts';
 import type { Environment } from '../environment/index.ts';
-import { actSchema, approvalSchema, callsSchema, changeSchema, drillOriginSchema, milestoneSchema, outcomeSchema, phaseSchema, planSchema, runBySchema, scenarioSchema, undoneSchema } from '../journal/index.ts';
+import { actSchema, approvalSchema, callsSchema, changeSchema, drillOriginSchema, endingSchema, milestoneSchema, outcomeSchema, phaseSchema, planSchema, runBySchema, scenarioSchema, undoneSchema } from '../journal/index.ts';
 import { bar, endless, instant, recorded, stretch } from './facts/fact.ts';
 import { latencySummary, lifeSchema, loadSchema, probeSchema } from './facts/observed.ts';
 import { breachSchema, doubtSchema, noteSchema, noticeSchema, remarkSchema, sparedSchema, verdictBasisSchema } from './facts/run.ts';
@@ -170,20 +170,10 @@ const measured = z.object({
 });
 const change = changeSchema.extend({ atMs: instant, service: text, fault: text.nullable().describe('The fault that it was made for'), during: actSchema.nullable() });
 
-const shownOperation = z.object({ client: text, callMs: number, returnMs: number.nullable().describe('Null if no answer came'), text, impossible: z.boolean(), line: number });
-/** Its type belongs to `consistency/`, which also checks histories that are no part of a run. */
-const consistency = z.object({
-  probe: text,
-  findings: list(z.object({
-    check: text,
-    verdict: z.enum(['held', 'broken', 'unknown']),
-    says: text,
-    counterexample: z.object({ says: text, blames: text.optional(), operations: list(shownOperation), stuckAtMs: number.nullable() }).optional(),
-  })),
-  cost: z
-    .object({ operations: number, ok: number, failed: number, ambiguous: number, forMs: number, operationsPerSecond: number, writesPerSecond: number, latency: latencySummary.nullable(), writes: z.object({ aloneMs: number, besideMs: number }).nullable() })
-    .nullable(),
-}) as z.ZodType as z.ZodType<JudgedConsistency>;
+const cost = z.object({ operations: number, ok: number, failed: number, ambiguous: number, forMs: number, operationsPerSecond: number, writesPerSecond: number, latency: latencySummary.nullable(), writes: z.object({ aloneMs: number, besideMs: number }).nullable() });
+const counterexample = counterexampleSchema.partial({ violation: true }).extend({ says: text, blames: text.optional() });
+const finding = findingSchema.partial({ basis: true }).extend({ says: text, counterexample: counterexample.optional() });
+const consistency = z.object({ probe: text, findings: list(finding), cost: cost.nullable() });
 
 const run = z.object({
   id: text,
@@ -204,6 +194,7 @@ const run = z.object({
   endMs: instant,
   outcome: outcomeSchema.nullable().describe('Null if the journal stops before the end: the run was killed, or is still going on'),
   outcomeReason: text,
+  ending: endingSchema.optional().describe('The facts behind `outcomeReason`; earlier versions recorded only the text'),
   reportUrl: text.optional().describe('Where others can read the report'),
   platform: z.record(text, text).optional().describe('What distinguishes the platform from others with the same name'),
   by: runBySchema.optional(),
@@ -227,7 +218,6 @@ const whole = z.object({
   calls: callsSchema.optional().describe('Requests to AWS, retries included'),
   loads: list(loadSchema).optional().describe('Each endpoint of the background loads'),
   changes: list(change).optional().describe('Every call that changed something, or tried to'),
-  consistency: list(consistency).optional().describe('What the checks of recorded histories found'),
 });
 
 const recoveryFacts = recovery.facts.extend({ steps: list(step.facts) });
@@ -242,6 +232,7 @@ export const reportSchema = whole.extend({
   responses: responses.extend({ given: list(faultReport.extend(response)) }).optional().describe('What was done about the faults, if the drill has responses'),
   waterfall: list(recovery.report.extend({ steps: list(step.report) })).describe('How each target came back, step by step'),
   notes: list(note.report).describe('What the reader should know: stalls, throttling, an early end'),
+  consistency: list(consistency).optional().describe('What the checks of recorded histories found'),
 });
 
 /** One answer of a probe or, for one that counts requests, those of one window. */
@@ -270,6 +261,7 @@ export interface RunFacts extends z.output<typeof whole>, Observed {
   readonly responses?: ResponsesFacts;
   readonly waterfall: readonly RecoveryFacts[];
   readonly notes: readonly Note[];
+  readonly consistency?: readonly JudgedConsistency[];
 }
 export type VerdictFacts = z.output<typeof verdict.facts>;
 export type ScoreFacts = z.output<typeof score.facts>;
@@ -284,6 +276,8 @@ export type Note = z.output<typeof note.facts>;
 /** All that a report shows: the facts, and their words. */
 export interface JudgedRun extends z.output<typeof reportSchema>, Observed {}
 export type VerdictValue = z.output<typeof verdictValue>;
+export type JudgedFinding = z.output<typeof finding>;
+export type JudgedCounterexample = z.output<typeof counterexample>;
 export type Score = JudgedRun['score'];
 export type JudgedSlo = JudgedRun['slos'][number];
 export type MeasuredTime = z.output<typeof measuredTime>;

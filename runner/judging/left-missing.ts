@@ -15,7 +15,7 @@ export function leftMissing(history: History, recoveries: readonly RecoveryFacts
   const { toMs } = windowOf(history);
   // Whoever ends a measurement by hand waits for nothing that others do.
   const left = { missing: returned?.missing ?? [], notBack: returned || faults.some(isMeasured) ? [] : notBackOf(recoveries), stillBad: stillBad(history, toMs) };
-  if (Object.values(left).some(({ length }) => length > 0)) return [{ code: 'left-missing', afterMs: toMs, ...left }];
+  if (Object.values(left).some(({ length }) => length > 0)) return [{ code: 'left-missing', afterMs: toMs, ...left, ...(returned?.absent && { absent: returned.absent }) }];
   return returned?.unknown === undefined ? [] : [{ code: 'return-unknown', why: returned.unknown }];
 }
 

@@ -1,15 +1,15 @@
 import type { NoteFact } from './facts/run.ts';
 
-// Two texts of the journal's format have a fixed form, and are taken apart here. Stored journals have them, so they can't change.
+// Journals of earlier versions have two texts in place of facts. They are taken apart here, and nowhere else.
 
-/** `firedrill during` writes each line of its command's output as a note that begins with this. */
-export const outputMark = 'command: ';
+/** Each line of a measured command's output was a note that began with this. */
+const outputMark = 'command: ';
 
 export function noteIn(text: string, hasCommand: boolean): NoteFact {
   return hasCommand && text.startsWith(outputMark) ? { code: 'output', text: text.slice(outputMark.length) } : { code: 'recorded', text };
 }
 
-/** Why a pod was spared: the API server's own words, which are the same for all pods of one budget, without the request and the status. */
+/** A refused eviction was recorded with the request and the status around the API server's own words. */
 export function whySpared(recorded: string): string {
-  return recorded.replace(/^Kubernetes: create pods\/eviction \S+ in namespace \S+: /, '').replace(/ \(\d{3}\)$/, '');
+  return /^Kubernetes: create pods\/eviction \S+ in namespace \S+: (.*?)(?: \(\d{3}\))?$/s.exec(recorded)?.[1] ?? recorded;
 }

@@ -92,6 +92,8 @@ export interface InjectContext extends FaultContext {
    * fault can be undone until then.
    */
   allMarked?(): void;
+  /** Records a line of output of the command that is being measured. */
+  output?(line: string): void;
   /** The fault's kind, such as `zone-partition`. */
   readonly kind: string;
   /**

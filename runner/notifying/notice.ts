@@ -22,6 +22,8 @@ export interface Notice {
   readonly verdict?: {
     readonly value: JudgedRun['verdict']['value'];
     readonly exitCode: number;
+    /** What `says` begins with: all of it but the report's address. */
+    readonly headline: string;
     /** The command that runs it again. */
     readonly command: string;
     /** What broke, or came closest to its limit; left out where no SLO measured anything. */
@@ -78,6 +80,7 @@ export function verdictNotice(judged: JudgedRun, words: NoticeWords): Notice {
     verdict: {
       value: verdict.value,
       exitCode: verdict.exitCode,
+      headline: verdict.headline,
       command: run.command,
       ...(verdict.figure && { figure: verdict.figure }),
       ...(run.reportUrl !== undefined && { report: run.reportUrl }),

@@ -73,7 +73,7 @@ export function createNotifier({ settings, clock, mask, record, post, words }: N
     },
     async conclude(run, receipt) {
       tell({ ...verdictNotice(run, words), ...(receipt !== undefined && { receipt }) });
-      const takeBack = clock.schedule(clock.now() + graceMs, () => givingUp.abort(new Error(`given up ${graceMs / 1_000} s after the end of the run`)));
+      const takeBack = clock.schedule(clock.now() + graceMs, () => givingUp.abort(new Error('given up after the end of the run')));
       await Promise.all(queues.values());
       takeBack();
       return failedAtEnd;

@@ -15,8 +15,7 @@ export function slackMessage(notice: Notice): Message {
   const slos = verdict?.slos.slice(0, mostSlos).map((slo) => `${signs[slo.verdict] ?? ''} ${plain(slo.name)}: ${plain(slo.measured)}`) ?? [];
   const more = (verdict?.slos.length ?? 0) - slos.length;
   // The one link that is ours.
-  const link = verdict?.report !== undefined && says.endsWith(verdict.report) ? verdict.report : '';
-  const said = `${plain(says.slice(0, says.length - link.length))}${link && `<${link}>`}`;
+  const said = verdict?.report === undefined ? plain(says) : `${plain(verdict.headline)} Report: <${verdict.report}>`;
   const blocks = [
     section(`${sign} *${plain(run.title)}*\n${said}`),
     ...(slos.length > 0 ? [section([...slos, ...(more > 0 ? [`and ${more} more`] : [])].join('\n'))] : []),

@@ -37,7 +37,7 @@ describe('firedrill check', () => {
     const svg = join(folder, 'out.svg');
     const { status, stdout } = check(head + stale.join(''), '--svg', svg);
     assert.equal(status, 1);
-    assert.match(stdout, /had returned before get a → .* was called, whose revision is lower/);
+    assert.match(stdout, /had returned before “get a → .* was called, yet the later one has a lower revision/);
     assert.match(stdout, /^not linearizable$/m);
     const drawn = readFileSync(svg, 'utf8');
     assert.match(drawn, /^<svg xmlns="http:\/\/www\.w3\.org\/2000\/svg"/);

@@ -4,8 +4,8 @@ import { stripVTControlCharacters } from 'node:util';
 import { Chalk } from 'chalk';
 import { outageTeller } from '../../cli/live/outages.ts';
 import { drawBoard } from '../../cli/live/board.ts';
-import { lineTeller } from '../../cli/live/lines.ts';
 import { follow, newProgress } from '../../cli/live/progress.ts';
+import { lineTeller, turnLine } from '../../reports/words/live-lines.ts';
 import { parseJournal } from '../../runner/journal/read-journal.ts';
 import type { Entry, EntryBodies, EntryType, RawObservation } from '../../runner/journal/journal.ts';
 import { sampleEnvironment } from '../runner/sample-platform.ts';
@@ -48,7 +48,7 @@ describe('the live view', () => {
 
   it('says when nothing is missing any more', () => {
     const back = entry(4_000, 'milestone', { facet: 'member', subject: 'peer-3', state: 'up', notYet: 3_900, seen: 4_000, source: 'etcd' });
-    assert.match(board([...story, back]), /all that was hit is back/);
+    assert.match(board([...story, back]), /everything that was hit is back/);
   });
 
   const stopped = (undo: Record<string, unknown> | null) => {
@@ -63,7 +63,7 @@ describe('the live view', () => {
     ['it was restored, and nobody saw it missing', [...stopped({}), undone]],
     ['the run was interrupted and restored it', [...stopped({}), member('down', 3_000), undone, entry(5_100, 'run.ended', { outcome: 'interrupted', reason: 'Ctrl-C' })]],
   ];
-  for (const [once, entries] of returns) it(`says that a process is back once ${once}`, () => assert.match(board(entries), /all that was hit is back/));
+  for (const [once, entries] of returns) it(`says that a process is back once ${once}`, () => assert.match(board(entries), /everything that was hit is back/));
 
   it('says that a process is missing while its member is silent', () => {
     assert.match(board([...stopped({}), member('down', 3_000), undone]), /not back yet {2}etcd on m3 \(member down\)/);
@@ -71,7 +71,7 @@ describe('the live view', () => {
 
   it('knows what has come for pods and machines that were lost, whatever it is called', () => {
     const entries = parseJournal(readFileSync(new URL('../journals/node-loss.ndjson', import.meta.url), 'utf8'), 'node-loss');
-    assert.match(board(entries), /all that was hit is back/);
+    assert.match(board(entries), /everything that was hit is back/);
     const before = entries.slice(0, entries.findIndex((one) => one.type === 'milestone' && one.facet === 'pod' && one.state === 'ready' && one.seen > 12_000));
     assert.match(board(before, 200), /not back yet {2}agent-4wdls .* web-69bc4ccb7c-9vjfx/);
   });
@@ -116,10 +116,11 @@ describe('the live view', () => {
   });
 
   it('tells who watches others of what is down at once, and once', () => {
-    const tell = outageTeller();
+    const turns = outageTeller();
+    const tell = (one: Entry): string[] => turns(one).map(turnLine);
     const say = (...raw: RawObservation[]): string[] => tell(entry(0, 'observations', { probe: 'writes', stream: 'writes', raw }));
     assert.deepEqual(say([0, 10, 'g'], [100, 110, 'b', 'no leader'], [200, 210, 'b', 'no leader']), ['DOWN: writes: no leader']);
     assert.deepEqual(say([300, 310, 'g'], [400, 410, 'b', 'timeout'], [2_100, 2_110, 'g']), []);
-    assert.deepEqual(say([3_200, 3_210, 'g']), ['back: writes, after about 2.01 s']);
+    assert.deepEqual(say([3_200, 3_210, 'g']), ['back: writes, after about 2 s']);
   });
 });

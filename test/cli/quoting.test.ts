@@ -61,7 +61,7 @@ describe('text from the platform', () => {
     const report = 'https://reports.example/a_b/report.html';
     const notice: Notice = {
       id: 'r/verdict', about: 'verdict', at: '', run: { id: 'r', drill: 'd', title: hostile, environment: hostile, seed: 1 }, says: `${hostile} Report: ${report}`,
-      verdict: { value: 'held', exitCode: 0, command: '', report, slos: [{ name: hostile, verdict: 'held', objective: '', measured: hostile }] },
+      verdict: { value: 'held', exitCode: 0, headline: hostile, command: '', report, slos: [{ name: hostile, verdict: 'held', objective: '', measured: hostile }] },
     };
     const { body } = slackMessage(notice);
     assert.ok(body.includes(`Report: <${report}>`));

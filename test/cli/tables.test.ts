@@ -14,6 +14,7 @@ import { comparisonText } from '../../reports/past/comparison.ts';
 import { historyText } from '../../reports/past/history-text.ts';
 import { trendText } from '../../reports/past/trend-text.ts';
 import text from '../../reports/text.ts';
+import { notComparedInWords } from '../../reports/words/gate.ts';
 import { drillBaseline, type Baseline } from '../../runner/campaigns/gate/baseline.ts';
 import { compareWith } from '../../runner/campaigns/gate/compare.ts';
 import { compareRuns } from '../../runner/campaigns/past/compare.ts';
@@ -70,7 +71,8 @@ describe('what commands print', () => {
     const drills = [...new Set(runs.map(({ run }) => run.drill))].map((name) => gateDrill(name, { repeat: 2 }));
     const ended = runs.map((judged) => endedRun(drills.find(({ name }) => name === judged.run.drill)!, judged.verdict.exitCode, { judged }));
     const baseline: Baseline = { schemaVersion: 1, drills: { 'etcd-zone-plus-one': { ...drillBaseline(own, 'm'), accepted: [{ on: '2026-12-01', what: 'every group is whole again (recovery) is slower by 1.2 s', why: 'the new instance type boots later' }] } } };
-    const gate = gateResult({ runs: ended, notRun: [{ drill: drills[0]!, round: 2, why: 'the time for the whole was over' }], notWhole: ['group peer-3.etcd3.eu-west-1.i.lab.example.com has 0 of 1 in service'], comparison: compareWith(baseline, 'firedrill.baseline.json', drills, ended) });
+    const compared = compareWith(baseline, 'firedrill.baseline.json', drills, ended);
+    const gate = gateResult({ runs: ended, notRun: [{ drill: drills[0]!, round: 2, why: 'the time for the whole was over' }], notWhole: ['group peer-3.etcd3.eu-west-1.i.lab.example.com has 0 of 1 in service'], comparison: { ...compared, missing: compared.missing.map(({ drill, because }) => ({ drill, why: notComparedInWords(because) })) } });
     const { plan } = runs.find(({ run }) => run.drill === 'node-loss')!;
     return {
       history: historyText(listingOf(summaries.map((summary) => ({ summary, folder: summary.run, hasPage: true, problems: [] })), { odd: [{ folder: 'photos', why: 'it has no journal: it is not a firedrill run, or was refused before it began' }] }, {}), style),

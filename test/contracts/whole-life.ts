@@ -1,5 +1,6 @@
 import { tmpdir } from 'node:os';
 import { z } from 'zod';
+import { journalWords } from '../../reports/words/journal.ts';
 import type { UndoRecord } from '../../runner/core/plan.ts';
 import { createMask } from '../../runner/core/mask.ts';
 import { Injector } from '../../runner/execution/inject.ts';
@@ -102,7 +103,7 @@ export async function liveThrough({ fault: kind, spec, lastsMs = 5 * 60_000, bef
   journal.append('plan', { plan });
   recordChanges(world, journal);
   const stopping = new AbortController();
-  const injector = new Injector({ scenario, plan, inventory, world, kinds, seed: 1, journal, clock, run, stopping: stopping.signal, whole: async () => {}, notUndone: () => {} });
+  const injector = new Injector({ scenario, plan, inventory, world, kinds, seed: 1, journal, words: journalWords, clock, run, stopping: stopping.signal, whole: async () => {}, notUndone: () => {} });
 
   if (meanwhile) clock.schedule(clock.now() + lastsMs / 2, () => meanwhile(aws, clock));
   const ended = Promise.withResolvers<void>();
@@ -121,7 +122,7 @@ export async function liveThrough({ fault: kind, spec, lastsMs = 5 * 60_000, bef
   journal.append('returned', { missing: [] });
   journal.append('phase', { phase: 'done' });
   const left = injector.leftBroken();
-  journal.append('run.ended', left.length > 0 ? { outcome: 'not-undone', reason: left.join('; ') } : broke === undefined ? { outcome: 'finished', reason: 'every probe was good again' } : { outcome: 'failed', reason: broke });
+  journal.append('run.ended', left.length > 0 ? { outcome: 'not-undone', reason: journalWords.ending({ code: 'not-undone', faults: left }) } : broke === undefined ? { outcome: 'finished', reason: 'every probe was good again' } : { outcome: 'failed', reason: broke });
   await journal.close();
   const entries = [...parseJournal(written.join(''), 'journal')];
   const judged = judge(entries);

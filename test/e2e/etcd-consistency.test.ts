@@ -76,7 +76,7 @@ for (const { name, program } of someEtcds) describe(`etcd-consistency on a real 
     assert.ok(read.kind === 'etcd');
     const { history } = read;
     assert.equal(whole, 1 + history.length + history.watches.length + history.hashes.length);
-    for (const { check, verdict, says, counterexample } of checkEtcd(history, noLimit)) assert.equal(verdict, 'held', `${check}: ${says}: ${JSON.stringify(counterexample)}`);
+    for (const { check, verdict, basis, counterexample } of checkEtcd(history, noLimit)) assert.equal(verdict, 'held', `${check}: ${basis.code}: ${JSON.stringify(counterexample)}`);
     const cost = costOf(history, null);
     assert.ok(cost.writes && cost.writes.aloneMs > 0 && cost.writes.besideMs > 0, JSON.stringify(cost));
     assert.ok(cost.ok > 100 && cost.ambiguous > 0, JSON.stringify(cost));
@@ -118,7 +118,7 @@ for (const { name, program } of someEtcds) describe(`etcd-consistency with a lay
         const findings = checkEtcd(read.history, noLimit).filter(({ verdict }) => verdict !== 'held');
         assert.equal(findings[0]?.check, broken, JSON.stringify([findings, costOf(read.history, null)]));
         assert.equal(findings[0]?.verdict, broken && 'broken');
-        if (lie === 'staleReads') assert.match(findings[0]!.counterexample!.blames!, /^\S+ answered from the past: get /);
+        if (lie === 'staleReads') assert.match(findings[0]!.counterexample!.blamed!.answer, /^get /);
       } finally {
         await world.close();
         layer.close();

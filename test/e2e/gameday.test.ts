@@ -43,7 +43,7 @@ describe('firedrill gameday', () => {
     terminal.types('Kim: go');
     await terminal.sees(/Who else\?/);
     terminal.types('');
-    await terminal.sees(/Pause of 1h; next, at \d\d:\d\d UTC: a question: Is everybody back\?[\s\S]*pause: (?:1:00:00|59:59) left[\s\S]*c continue/);
+    await terminal.sees(/Pause of 1 h; next, at \d\d:\d\d UTC: a question: Is everybody back\?[\s\S]*pause: (?:1:00:00|59:59) left[\s\S]*c continue/);
     terminal.types('the coffee is good');
     await terminal.sees(/pause: 59:5\d left/);
     terminal.types('c');
@@ -85,17 +85,17 @@ describe('firedrill gameday', () => {
 
   it('that is killed still gives a report', async () => {
     const day = startFiredrill(['gameday', 'run', gameday('drills: [{ pause: 1h }, { drill: etcd-member-loss }]\n'), '--out', runs.path, '--yes']);
-    await day.says(/Pause of 1h/);
+    await day.says(/Pause of 1 h/);
     day.child.kill('SIGKILL');
     await day.ended;
     const { stdout } = await expectExit(4, 'gameday', 'report', runs.newest());
     assert.match(stdout, /The day did not end: it was killed, or is still going on/);
-    assert.match(report(), /A pause of 1h began/);
+    assert.match(report(), /A pause of 1 h began/);
   });
 
   it('is ended by SIGTERM in a pause', async () => {
     const day = startFiredrill(['gameday', 'run', gameday('drills: [{ pause: 1h }, { drill: etcd-member-loss }]\n'), '--out', runs.path, '--yes']);
-    await day.says(/Pause of 1h/);
+    await day.says(/Pause of 1 h/);
     day.child.kill('SIGTERM');
     assert.equal((await day.ended).code, 130);
   });

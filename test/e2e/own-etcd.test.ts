@@ -89,7 +89,7 @@ describe('an etcd of three plain processes', function () {
     writeFileSync(drill, 'name: watch\ntitle: t\nwhy: w\nprobes: { writes: { kind: etcd-write } }\nbaseline: { for: 1s }\nfaults: []\nobserve: 10m\nslos: [{ name: s, probe: writes, longestOutage: 10s }]\nrecovery: { timeout: 30s, stableFor: 1s }\n');
     const keys = (): string => execFileSync('etcdctl', ['--endpoints', etcd.endpoints[0]!, 'get', '--prefix', '--keys-only', 'firedrill/'], { encoding: 'utf8', env: { ...process.env, ETCDCTL_API: '3' } }).trim();
     const running = start('run', drill, '--yes');
-    await running.says(/measures for 10m/);
+    await running.says(/measures for 10 min/);
     assert.notEqual(keys(), '');
     running.child.kill('SIGKILL');
     await running.ended;

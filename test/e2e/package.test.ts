@@ -50,7 +50,7 @@ describe('the built package', function () {
     writeFileSync(history, '0 :invoke :write 4\n0 :ok :write 4\n0 :invoke :read nil\n0 :ok :read 3\n');
     const { status, stdout, stderr } = firedrill('check', history, '--svg', join(installed, 'wrong.svg'));
     assert.equal(status, 1, stderr);
-    assert.match(stdout, /client 0 read 3 \(line 3\), but nobody had written 3/);
+    assert.match(stdout, /“read of 3” \(client 0, line 3\) found a value that nobody had written/);
     assert.match(readFileSync(join(installed, 'wrong.svg'), 'utf8'), /^<svg/);
     assert.match(firedrill('check', '--help').stdout, /--model <model>/);
   });

@@ -7,7 +7,7 @@ import { pathToFileURL } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
 import { dayHtml } from '../../reports/gameday/html.ts';
 import html from '../../reports/html.ts';
-import { judgeDay } from '../../runner/campaigns/gameday/judge-day.ts';
+import { judgeDay } from '../judged.ts';
 import { hostileTexts, runFullOf } from '../reports/any-run.ts';
 import { sampleDay } from '../reports/gameday/sample-day.ts';
 import { nodesRun } from '../reports/sample/requests.ts';

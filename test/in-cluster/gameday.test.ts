@@ -2,13 +2,14 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { readDay } from '../../runner/campaigns/gameday/day-file.ts';
-import { judgeDay, type JudgedDay } from '../../runner/campaigns/gameday/judge-day.ts';
+import type { JudgedDay } from '../../runner/campaigns/gameday/judge-day.ts';
 import { expectAccount } from '../e2e/account.ts';
 import { expectExit, type RunsFolder } from '../e2e/firedrill.ts';
 import { eachInLab } from '../e2e/lab-under-test.ts';
 import { sharedKubernetesLab } from '../e2e/shared-lab.ts';
 import { writeSmallDrill } from '../e2e/small-drill.ts';
 import { onTerminal, type OnTerminal } from '../e2e/terminal.ts';
+import { judgeDay } from '../judged.ts';
 
 const kill = 'id: kill, kind: etcd-member-kill, select: { names: [peer-9] }';
 const isolate = 'id: alone, kind: instance-isolate, for: 5m, select: { names: [peer-9] }';
@@ -84,7 +85,7 @@ describe('a game day, in the lab', () => {
     // The no-go first, then what was left of the pause.
     await terminal.sees(/Drill 1 of 2[\s\S]*Who answers\?/);
     terminal.types('g: green again');
-    await terminal.sees(/The pause of 1h goes on[\s\S]*c continue/);
+    await terminal.sees(/The pause of 1 h resumes[\s\S]*c continue/);
     terminal.types('c');
     await terminal.sees(/Drill 2 of 2[\s\S]*Who answers\?/);
     terminal.types('g');

@@ -16,6 +16,10 @@ describe('the import-direction check', () => {
   const forbidden: [what: string, path: string, source: string, message: RegExp][] = [
     ['scenarios to runner', 'scenarios/a.ts', `import { b } from '../runner/b.ts';`, /scenarios\/ may import nothing of ours, not runner\/b\.ts: .*drill language/],
     ['words for a unit to the judge', 'runner/judging/a.ts', `import { shortName, time as said } from '../core/index.ts';`, /judging\/ may not import time: it yields facts/],
+    ['a duration as drills write it to a run', 'runner/execution/a.ts', `import { formatDuration } from '../../scenarios/duration.ts';`, /execution\/ may not import formatDuration/],
+    ['a count to the consistency checks', 'runner/consistency/etcd/a.ts', `import { count } from '../../core/index.ts';`, /consistency\/ may not import count/],
+    ['a list to a gate', 'runner/campaigns/gate/a.ts', `import { listed } from '../../core/index.ts';`, /gate\/ may not import listed/],
+    ['a duration to the live view', 'cli/live/a.ts', `import { roughTime } from '../../runner/core/index.ts';`, /cli\/live\/ may not import roughTime: .*only reports\/words/],
     ['runner to reports', 'runner/core/a.ts', `import { b } from '../../reports/b.ts';`, /runner\/ may import scenarios\/, not reports\/b\.ts/],
     ['runner to lab, even for a type', 'runner/faults/a.ts', `import type { B } from '../../lab/index.ts';`, /not lab\/index\.ts: .*staging/],
     ['the inside of another room, even for a type', 'runner/judging/a.ts', `import type { B } from '../journal/b.ts';`, /runner\/journal\/b\.ts is inside a room; import it by runner\/journal\/index\.ts/],

@@ -1,5 +1,6 @@
 import { tmpdir } from 'node:os';
 import { z } from 'zod';
+import { journalWords } from '../../reports/words/journal.ts';
 import type { Answer } from '../../runner/core/answer.ts';
 import { createMask } from '../../runner/core/mask.ts';
 import { run } from '../../runner/execution/run.ts';
@@ -150,6 +151,7 @@ export async function runDrill(
       seed: 1,
       id: 'run-1',
       journal,
+      words: journalWords,
       clock,
       versions: { firedrill: '0', node: '0' },
       command: 'firedrill run drill',

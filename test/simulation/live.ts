@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { journalWords } from '../../reports/words/journal.ts';
 import { seeded, seedFor } from '../../runner/core/rng.ts';
 import { run } from '../../runner/execution/run.ts';
 import { openJournal } from '../../runner/journal/journal-file.ts';
@@ -152,7 +153,7 @@ async function liveIn(scene: Scene, life: DrawnLife, kinds: Kinds): Promise<Live
     if (life.hasWatchdog && acts.some(({ undo }) => undo !== null)) watchdog = new SimulatedWatchdog({ scene, kinds, weather, harness });
     const interrupt = AbortSignal.any([scene.interrupted, lock.ended, ...(watchdog ? [watchdog.lost.signal] : [])]);
     const versions = { firedrill: '0', node: '0' };
-    const outcome = await run({ ...prepared, scenario, source: 'drawn', world, kinds, seed, id: 'run-1', journal, clock: process.clock, versions, command: `npm run simulate -- --seed ${seed}`, interrupt });
+    const outcome = await run({ ...prepared, scenario, source: 'drawn', world, kinds, seed, id: 'run-1', journal, words: journalWords, clock: process.clock, versions, command: `npm run simulate -- --seed ${seed}`, interrupt });
     await journal.written();
     unwritten = journal.unwritten.map((entry) => `${JSON.stringify(entry)}\n`).join('');
     await journal.close();

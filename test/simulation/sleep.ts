@@ -11,7 +11,7 @@ export function endsFaultsOnWaking({ life, finalJournal }: Lived): string[] {
   if (!isFair(life) || life.accidents.some(({ what }) => !['asleep', 'pod lost', 'interrupted'].includes(what))) return [];
   const entries = parseJournal(finalJournal, 'journal');
   const started = entries.find(({ type }) => type === 'run.started');
-  const woke = entries.find((entry) => entry.type === 'note' && entry.text.includes(' slept for '));
+  const woke = entries.find((entry) => entry.type === 'note' && entry.fact?.code === 'slept');
   if (!woke || started?.type !== 'run.started') return [];
   return entries.flatMap((entry, index) => {
     if (entry.type !== 'fault.intent' || !entry.undo || openFaults([entry], started)[0]!.endsAtMs > woke.t) return [];

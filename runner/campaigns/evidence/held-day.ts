@@ -1,5 +1,5 @@
 import type { VerifiedRun } from '../../journal/index.ts';
-import type { JudgedDay } from '../gameday/judge-day.ts';
+import type { DayFacts } from '../gameday/judge-day.ts';
 
 /** What an auditor is told of a game day. Plain data. */
 export interface HeldDay {
@@ -19,7 +19,7 @@ export interface HeldDay {
 }
 
 /** Pure. */
-export function heldDay({ day, drills }: JudgedDay, record: VerifiedRun): HeldDay {
+export function heldDay({ day, drills }: DayFacts, record: VerifiedRun): HeldDay {
   const { id, title, environment, startedAt, endedAt, ledBy, people } = day;
   return { day: id, title, environment, startedAt, endedAt, ledBy, people, runs: drills.flatMap(({ runId }) => runId ?? []), record };
 }

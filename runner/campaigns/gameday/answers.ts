@@ -37,8 +37,3 @@ export function isGo(answers: readonly Answer[]): boolean {
   const last = lastAnswers(answers);
   return last.length > 0 && last.every(({ go }) => go);
 }
-
-/** Who said no, and why: `Sam: the dashboards are red; Kim`; empty when nobody did. */
-export function saidNo(answers: readonly Answer[]): string {
-  return lastAnswers(answers).filter(({ go }) => !go).map(({ who, why }) => (why === '' ? who : `${who}: ${why}`)).join('; ');
-}

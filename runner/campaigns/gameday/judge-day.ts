@@ -1,12 +1,11 @@
-import { formatDuration, formatTimeLeft } from '../../../scenarios/duration.ts';
 import { exitCodes, ExpectedError, mostSevere, type ExitCode } from '../../core/index.ts';
 import { timeOf } from '../../journal/index.ts';
-import { lastAnswers, saidNo, type Answer } from './answers.ts';
-import type { DayBodies, DayEntry, DayOutcome, DayRun, SkippedFor } from './day.ts';
+import { lastAnswers, type Answer } from './answers.ts';
+import type { DayEntry, DayOutcome, DayRun, SkippedFor } from './day.ts';
 import type { PlannedDrill, PlannedStep } from './draw.ts';
 import { isAnythingLeft } from './progress.ts';
 
-/** All that the report of a day shows. A pure function of the day's journal. */
+/** All that the report of a day shows: its facts, as `reports/words` has put them into words. */
 export interface JudgedDay {
   readonly schemaVersion: 1;
   readonly day: {
@@ -79,12 +78,39 @@ export interface DayMoment {
   readonly tMs: number | null;
 }
 
+type EntryOf<T extends DayEntry['type']> = Extract<DayEntry, { type: T }>;
+
+/** What the journal of a day says, without words. */
+export interface DayFacts extends Omit<JudgedDay, 'day' | 'drills' | 'timeline'> {
+  readonly day: Omit<JudgedDay['day'], 'outcomeReason'>;
+  /** Null when the journal stops without an end. */
+  readonly end: MomentFacts<EntryOf<'day.ended'>> | null;
+  readonly drills: readonly DrillFacts[];
+  readonly timeline: readonly MomentFacts[];
+}
+
+export interface DrillFacts extends Omit<DayDrill, 'why'> {
+  /** The entry that says why it was skipped or has no verdict; null if it has one, or if there is no such entry. */
+  readonly because: MomentFacts<EntryOf<'step.skipped' | 'drill.ended'>> | null;
+}
+
+/** An entry, with what others tell about it. */
+export interface MomentFacts<Entry extends DayEntry = DayEntry> {
+  readonly entry: Entry;
+  /** The step that it is about; null for the day as a whole. */
+  readonly step: PlannedStep | null;
+  /** Who said no-go, if that skipped a step or ended the day. */
+  readonly noGo: readonly Answer[];
+  /** As {@link DayMoment.tMs}, for a note. */
+  readonly tMs: number | null;
+}
+
 /**
  * Tells what a day came to. Takes a journal that was cut off anywhere behind its first entry: then the day did not end.
  *
  * @throws ExpectedError when there is no `day.started` at the beginning
  */
-export function judgeDay(given: readonly DayEntry[]): JudgedDay {
+export function judgeDay(given: readonly DayEntry[]): DayFacts {
   const started = given[0];
   if (started?.type !== 'day.started') throw new ExpectedError('this is not a journal of a game day: it does not begin with its start');
   const entries = onOneClock(given, started);
@@ -112,14 +138,14 @@ export function judgeDay(given: readonly DayEntry[]): JudgedDay {
       startedAt: started.at,
       endedAt: entries.at(-1)!.at,
       outcome: ended?.outcome ?? null,
-      outcomeReason: ended ? reasonOf(ended, entries) : 'the journal stops before the day ended',
       unattended: entries.some((entry) => (entry.type === 'day.started' || entry.type === 'day.resumed') && entry.unattended),
       isAnythingLeft: isAnythingLeft(entries),
     },
+    end: ended ? momentOf(ended, started.steps, entries) : null,
     exitCode: exitCodeOf(drills, ended?.outcome ?? null),
     announcement: announced?.text ?? null,
     drills,
-    timeline: entries.flatMap((entry) => momentOf(entry, started.steps, entries)),
+    timeline: entries.map((entry) => momentOf(entry, started.steps, entries)),
   };
 }
 
@@ -132,18 +158,6 @@ function namesOf(names: readonly string[]): string[] {
 function answersBefore(entry: DayEntry, entries: readonly DayEntry[]): Answer[] {
   const before = entries.slice(0, entries.indexOf(entry));
   return before.slice(before.findLastIndex(({ type }) => type === 'question') + 1).flatMap((one) => (one.type === 'answer' ? [one] : []));
-}
-
-/** Why the day ended; with who said no and why, where a no-go ended it. */
-function reasonOf(ended: DayEntry & { type: 'day.ended' }, entries: readonly DayEntry[]): string {
-  const no = ended.outcome === 'stopped' && ended.by === undefined ? saidNo(answersBefore(ended, entries)) : '';
-  return no === '' ? ended.reason : `${ended.reason} (${no})`;
-}
-
-/** Why a step was not done, with who said so. */
-function whySkipped(skipped: DayEntry & { type: 'step.skipped' }, entries: readonly DayEntry[]): string {
-  const no = skipped.because === 'no-go' ? saidNo(answersBefore(skipped, entries)) : '';
-  return no === '' ? skipped.why : `no-go by ${no}`;
 }
 
 /** The clock on the wall may have been set back during the day: all times as if it had not been. */
@@ -160,7 +174,7 @@ function onOneClock(entries: readonly DayEntry[], first: DayEntry): DayEntry[] {
   });
 }
 
-function drillsOf(entries: readonly DayEntry[], steps: readonly PlannedStep[]): DayDrill[] {
+function drillsOf(entries: readonly DayEntry[], steps: readonly PlannedStep[]): DrillFacts[] {
   const drills = steps.flatMap((planned, step) => (planned.kind === 'drill' ? [{ step, planned }] : []));
   return drills.map(({ step, planned }, index) => {
     const own = entries.filter((entry) => 'step' in entry && entry.step === step);
@@ -179,23 +193,16 @@ function drillsOf(entries: readonly DayEntry[], steps: readonly PlannedStep[]): 
     const mayBeLeft = !restored && ((run?.open.length ?? 0) > 0 || (died && runId !== null));
     const exitCode = restored && ended?.code === exitCodes.notUndone ? exitCodes[restored.run.verdict.value] : (ended?.code ?? skipped?.code ?? null);
     const base = { number: index + 1, planned, skippedFor: skipped?.because ?? null, exitCode, run, runId, mayBeLeft, answers };
-    if (skipped) return { ...base, state: 'skipped', why: whySkipped(skipped, entries) };
+    if (skipped) return { ...base, state: 'skipped', because: momentOf(skipped, steps, entries) };
     // Refused after all: what people said go to was no longer what would have been hit.
     const isRefused = ended?.run === null && (ended.code === exitCodes.refused || ended.code === exitCodes.badInput);
-    if (isRefused) return { ...base, state: 'skipped', skippedFor: 'refused', why: endOf(ended) };
-    if (ended) return { ...base, state: ended.code === null ? 'died' : 'run', why: ended.run && ended.code !== null ? '' : endOf(ended) };
-    if (begun !== -1) return { ...base, state: 'died', why: 'the day was killed while it was under way' };
-    return { ...base, state: 'not run', why: 'the day ended before it' };
+    if (isRefused) return { ...base, state: 'skipped', skippedFor: 'refused', because: momentOf(ended, steps, entries) };
+    if (ended) return { ...base, state: ended.code === null ? 'died' : 'run', because: ended.run && ended.code !== null ? null : momentOf(ended, steps, entries) };
+    return { ...base, state: begun === -1 ? 'not run' : 'died', because: null };
   });
 }
 
-/** How a drill ended that has no verdict of its own. */
-function endOf({ code, signal, said }: DayBodies['drill.ended']): string {
-  const how = code === null ? `its process was killed${signal === null ? '' : `, by ${signal}`}` : `it ended with exit code ${code}`;
-  return said.length === 0 ? how : `${how}: ${said.join(' ')}`;
-}
-
-function exitCodeOf(drills: readonly DayDrill[], outcome: DayOutcome | null): ExitCode {
+function exitCodeOf(drills: readonly DrillFacts[], outcome: DayOutcome | null): ExitCode {
   const codes = drills.map(({ state, exitCode, run }) => {
     if (state === 'died') return run?.open.length ? exitCodes.notUndone : exitCodes.inconclusive;
     return exitCode ?? exitCodes.inconclusive;
@@ -204,39 +211,15 @@ function exitCodeOf(drills: readonly DayDrill[], outcome: DayOutcome | null): Ex
   return mostSevere([...codes, own]);
 }
 
-const decidedBy = { people: '', '--yes': ': nobody was asked (--yes)', nobody: ': nobody was there to answer' } as const;
-
-function momentOf(entry: DayEntry, steps: readonly PlannedStep[], entries: readonly DayEntry[]): DayMoment[] {
-  const moment = (kind: DayMoment['kind'], text: string, who: string | null = null, tMs: number | null = null): DayMoment[] => [{ at: entry.at, kind, text, who, tMs }];
-  const title = 'step' in entry && entry.step !== null ? titleOf(steps[entry.step]) : 'the day';
-  switch (entry.type) {
-    case 'day.started': return moment('day', `the day began, with seed ${entry.seed}${entry.unattended ? '; nobody is asked (--yes)' : ''}`, entry.by);
-    case 'day.resumed': return moment('day', `the game day resumed${entry.unattended ? '; nobody is asked (--yes)' : ''}`, entry.by);
-    case 'lead': return moment('day', `${entry.who} leads the day`);
-    case 'announcement': return moment('announcement', 'the announcement was made');
-    case 'question': return moment('question', entry.text);
-    case 'answer': return moment('answer', `${entry.go ? 'go' : 'no-go'}${entry.why === '' ? '' : `: ${entry.why}`}`, entry.who);
-    case 'decision': return moment('decision', `${entry.go ? 'go' : 'no-go'} for ${entry.about === 'step' ? title : `going on after ${title}`}${decidedBy[entry.by]}`);
-    case 'pause': return moment('pause', pauseText(entry));
-    case 'pause.ended': return moment('pause', entry.by === undefined ? 'the pause ended' : `${entry.by} ended the pause early${entry.why ? `: ${entry.why}` : ''}`);
-    case 'approval': return moment('answer', `approved the plan of ${title}`, entry.by);
-    case 'countdown': return [];
-    case 'drill.begun': return moment('drill', `${title} began`);
-    case 'drill.running': return [];
-    case 'drill.broke': return [{ at: entry.faultAt, kind: 'fault', text: `the first fault of ${title}: ${entry.says}`, who: null, tMs: 0 }];
-    case 'drill.ended': return moment('drill', `${title} ended: ${entry.run && entry.code !== null ? entry.run.verdict.headline : endOf(entry)}`);
-    case 'drill.restored': return moment('drill', `nothing is broken any more by ${title}`);
-    case 'step.skipped': return moment('skipped', `${title} was not run: ${whySkipped(entry, entries)}`);
-    case 'note': return moment('note', entry.text, null, sinceFault(entry, entries));
-    case 'day.ended': return moment('day', `${endWords[entry.outcome]}: ${reasonOf(entry, entries)}`);
-  }
-}
-
-const endWords = { finished: 'the day ended', stopped: 'the day was ended early', interrupted: 'the day was interrupted', failed: 'the day could not go on' } as const;
-
-function pauseText({ forMs, ofMs, by }: DayBodies['pause']): string {
-  if (ofMs !== undefined) return `the pause went on, with ${formatTimeLeft(forMs)} of ${formatDuration(ofMs)} left`;
-  return by === undefined ? `a pause of ${formatDuration(forMs)} began` : `${by} began a pause of ${formatDuration(forMs)}`;
+function momentOf<Entry extends DayEntry>(entry: Entry, steps: readonly PlannedStep[], entries: readonly DayEntry[]): MomentFacts<Entry> {
+  const one: DayEntry = entry;
+  const isNoGo = (one.type === 'step.skipped' && one.because === 'no-go') || (one.type === 'day.ended' && one.outcome === 'stopped' && one.by === undefined);
+  return {
+    entry,
+    step: 'step' in one && one.step !== null ? (steps[one.step] ?? null) : null,
+    noGo: isNoGo ? lastAnswers(answersBefore(one, entries)).filter(({ go }) => !go) : [],
+    tMs: one.type === 'note' ? sinceFault(one, entries) : null,
+  };
 }
 
 /** Counts from the fault that the drill's own report counts from. */
@@ -247,8 +230,4 @@ function sinceFault({ at, step, runMs }: DayEntry & { type: 'note' }, entries: r
   const ended = ofDrill.findLast((entry) => entry.type === 'drill.ended');
   const zero = broke?.faultAt ?? ended?.run?.firstFaultAt ?? null;
   return zero === null ? null : Date.parse(at) - Date.parse(zero);
-}
-
-function titleOf(step: PlannedStep | undefined): string {
-  return step?.kind === 'drill' ? `“${step.title}”` : step?.kind === 'question' ? `“${step.ask}”` : 'the pause';
 }

@@ -3,6 +3,7 @@ import { ExpectedError, inKeyOrder } from '../../core/index.ts';
 import { ownLengths, type JudgedRun } from '../../judging/index.ts';
 import type { Sample } from '../statistics/differences.ts';
 import { median } from '../statistics/median.ts';
+import type { NotCompared } from './result.ts';
 
 const time = z.strictObject({
   /** Sorted, in whole steps of what the error bars justify; one for each run. */
@@ -62,10 +63,10 @@ export function environmentNameOf({ environment }: Pick<JudgedRun, 'environment'
 }
 
 /** Why times of these two can't be compared, as they are of two platforms; undefined where nothing says so. */
-export function otherPlatform(before: Pick<DrillBaseline, 'environment' | 'platform'>, now: Pick<DrillBaseline, 'environment' | 'platform'>): string | undefined {
-  if (before.environment !== now.environment) return `the baseline is of ${before.environment}, and this is ${now.environment}`;
+export function otherPlatform(before: Pick<DrillBaseline, 'environment' | 'platform'>, now: Pick<DrillBaseline, 'environment' | 'platform'>): NotCompared | undefined {
+  if (before.environment !== now.environment) return { code: 'other-platform', what: null, before: before.environment, now: now.environment };
   const [what] = Object.keys({ ...before.platform, ...now.platform }).filter((key) => before.platform && now.platform && before.platform[key] !== now.platform[key]);
-  return what && `not comparable: measured on ${what} ${before.platform![what] ?? '(none)'}, and this is ${now.platform![what] ?? '(none)'}`;
+  return what === undefined ? undefined : { code: 'other-platform', what, before: before.platform![what], now: now.platform![what] };
 }
 
 /**

@@ -5,7 +5,7 @@ import { differences, fewestRuns, type Sample } from '../statistics/differences.
 import { grownStep } from '../statistics/grown-step.ts';
 import { median } from '../statistics/median.ts';
 import { environmentNameOf, otherPlatform, rounded, samplesOf, stepOf, type Baseline, type DrillBaseline } from './baseline.ts';
-import type { ComparedTime, Comparison, EndedRun, GateDrill } from './result.ts';
+import type { ComparedTime, Comparison, EndedRun, GateDrill, NotCompared } from './result.ts';
 
 /** A time of a drill, as it is now and as it was. */
 interface Pair {
@@ -23,14 +23,14 @@ interface Pair {
  * @param source where the baseline came from, for people
  */
 export function compareWith(baseline: Baseline, source: string, drills: readonly GateDrill[], runs: readonly EndedRun[]): Comparison {
-  const missing: { drill: string; why: string }[] = [];
+  const missing: { drill: string; because: NotCompared }[] = [];
   const pairs: Pair[] = [];
   for (const drill of drills) {
     const judged = measured(runs, drill);
     const before = baseline.drills[drill.id];
-    const why = judged.length === 0 ? 'it has no run that measured anything' : whyNot(drill, judged[0]!, before);
-    if (why !== undefined || !before) missing.push({ drill: drill.id, why: why ?? '' });
-    else pairs.push(...pairsOf(drill, before, samplesOf(judged)));
+    const because: NotCompared | undefined = judged.length === 0 ? { code: 'not-measured' } : whyNot(drill, judged[0]!, before);
+    if (because) missing.push({ drill: drill.id, because });
+    else pairs.push(...pairsOf(drill, before!, samplesOf(judged)));
   }
   const found = differences(pairs.map(({ now, before, drill }) => ({ now, before, tolerated: drill.slower })));
   const times = pairs.map(({ drill, slo, of, now, before }, index): ComparedTime => {
@@ -56,9 +56,9 @@ function isMeasurement({ run, faults }: JudgedRun): boolean {
 }
 
 /** Why a drill can't be compared; undefined when it can. */
-function whyNot(drill: GateDrill, run: JudgedRun, before: DrillBaseline | undefined): string | undefined {
-  if (!before) return 'the baseline does not have it';
-  if (before.measure !== drill.measure) return 'it measures in another way than when the baseline was made';
+function whyNot(drill: GateDrill, run: JudgedRun, before: DrillBaseline | undefined): NotCompared | undefined {
+  if (!before) return { code: 'not-in-baseline' };
+  if (before.measure !== drill.measure) return { code: 'other-measure' };
   return otherPlatform(before, { environment: environmentNameOf(run), platform: run.run.platform });
 }
 

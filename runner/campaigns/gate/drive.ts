@@ -1,8 +1,7 @@
-import { formatDuration } from '../../../scenarios/duration.ts';
 import { exitCodes, messageOf, mostSevere, type Clock } from '../../core/index.ts';
-import { lackText, newLacks, type Lack } from '../health.ts';
+import { newLacks, type Lack } from '../health.ts';
 import { mayBegin, roundsOf } from './order.ts';
-import type { EndedRun, GateDrill, NotRun, PlannedRun } from './result.ts';
+import type { EndedRun, GateDrill, PlannedRun } from './result.ts';
 
 /** How a gate runs drills and checks the platform. Environments are named as drills name them; null is that of the command line. */
 export interface GateRunner {
@@ -19,11 +18,26 @@ export interface GateRunner {
   left(environment: string | null): Promise<readonly string[]>;
 }
 
+/** Why an environment doesn't count as healthy. */
+export type Unhealthy =
+  | { readonly code: 'lack'; readonly lack: Lack }
+  /** A run has left something open; `text` says how to undo it. */
+  | { readonly code: 'left'; readonly text: string }
+  | { readonly code: 'unchecked'; readonly of: 'health' | 'leftovers'; readonly why: string };
+
+/** Why a gate ended early. */
+export type GateStop =
+  | { readonly code: 'unhealthy'; /** The drill that ran last; null before the first. */ readonly after: string | null; readonly found: readonly Unhealthy[] }
+  | { readonly code: 'not-undone' | 'left-broken'; readonly run: string }
+  | { readonly code: 'fail-fast'; readonly drill: string; readonly exitCode: number }
+  | { readonly code: 'out-of-time'; readonly withinMs: number }
+  | { readonly code: 'interrupted' };
+
 export type GateEvent =
   | { readonly type: 'begun'; readonly planned: PlannedRun }
   | { readonly type: 'ended'; readonly ended: EndedRun }
-  | { readonly type: 'waiting'; readonly environment: string | null; readonly lacks: readonly string[] }
-  | { readonly type: 'not-run'; readonly notRun: NotRun };
+  | { readonly type: 'waiting'; readonly environment: string | null; readonly lacks: readonly Unhealthy[] }
+  | { readonly type: 'not-run'; readonly planned: PlannedRun; readonly stopped: GateStop };
 
 export interface DriveInput {
   readonly drills: readonly GateDrill[];
@@ -41,11 +55,11 @@ export interface DriveInput {
 export interface Driven {
   /** In the order in which they ended. */
   readonly runs: readonly EndedRun[];
-  readonly notRun: readonly NotRun[];
-  readonly notWhole: readonly string[];
+  readonly notRun: readonly PlannedRun[];
+  readonly notWhole: readonly Unhealthy[];
   readonly exitCode: number;
-  /** Why it ended early; empty when it did not. */
-  readonly stopped: string;
+  /** Null when it did not end early. */
+  readonly stopped: GateStop | null;
 }
 
 const lookAgainMs = 2_000;
@@ -61,17 +75,16 @@ export async function drive(input: DriveInput): Promise<Driven> {
   const running = new Map<PlannedRun, Promise<void>>();
   const atStart = new Map<string | null, readonly Lack[]>();
   const runs: EndedRun[] = [];
-  const notWhole: string[] = [];
+  const notWhole: Unhealthy[] = [];
   const codes: number[] = [];
-  let stopped = '';
-  const stop = (why: string, code?: number): void => {
-    stopped ||= why;
+  let stopped = null as GateStop | null;
+  const stop = (why: GateStop, code?: number): void => {
+    stopped ??= why;
     if (code !== undefined) codes.push(code);
   };
 
   const budget = new AbortController();
-  const timeIsOver = `the time for the whole, ${withinMs === undefined ? '' : formatDuration(withinMs)}, was over`;
-  const takeBack = withinMs === undefined ? () => {} : clock.schedule(clock.now() + withinMs, () => budget.abort(new Error(timeIsOver)));
+  const takeBack = withinMs === undefined ? () => {} : clock.schedule(clock.now() + withinMs, () => budget.abort());
   const ending = AbortSignal.any([interrupt, budget.signal]);
 
   const one = async (planned: PlannedRun): Promise<void> => {
@@ -82,7 +95,7 @@ export async function drive(input: DriveInput): Promise<Driven> {
       if (lacks.told.length > 0) {
         notWhole.push(...lacks.told);
         waiting.unshift(planned);
-        return stop(`the environment was not healthy before anything was broken: ${lacks.told.join('; ')}`, exitCodes.inconclusive);
+        return stop({ code: 'unhealthy', after: null, found: lacks.told }, exitCodes.inconclusive);
       }
     }
     if (ending.aborted) {
@@ -95,42 +108,42 @@ export async function drive(input: DriveInput): Promise<Driven> {
     codes.push(ended.exitCode);
     onEvent({ type: 'ended', ended });
     await checkAfter(ended);
-    if (input.failFast && ended.exitCode !== exitCodes.held) stop(`${ended.drill.id} ended with exit code ${ended.exitCode}, and --fail-fast was given`);
+    if (input.failFast && ended.exitCode !== exitCodes.held) stop({ code: 'fail-fast', drill: ended.drill.id, exitCode: ended.exitCode });
   };
 
   /** A run that was ended because the time was over tells nothing; one that its user ended is just that. */
   const asCounted = (ended: EndedRun): EndedRun => {
     if (ended.exitCode !== exitCodes.interrupted || interrupt.aborted || !budget.signal.aborted) return ended;
-    return { ...ended, exitCode: exitCodes.inconclusive, lastWords: `ended early and undone: ${timeIsOver}` };
+    return { ...ended, exitCode: exitCodes.inconclusive, cutShortAfterMs: withinMs! };
   };
 
   /** Nothing was touched by a run that was refused, or had bad input. */
   const checkAfter = async ({ drill, exitCode, run }: EndedRun): Promise<void> => {
     const { environment } = drill;
-    if (exitCode === exitCodes.notUndone) return stop(`${run} left something that could not be undone: a human is needed`);
+    if (exitCode === exitCodes.notUndone) return stop({ code: 'not-undone', run });
     const left = await leftIn(environment);
     if (left.length > 0) {
       notWhole.push(...left);
-      return stop(`${run} has left something broken`, exitCodes.notUndone);
+      return stop({ code: 'left-broken', run }, exitCodes.notUndone);
     }
     if (exitCode === exitCodes.refused || exitCode === exitCodes.badInput || interrupt.aborted) return;
     const { told } = await settle(environment, atStart.get(environment) ?? [], input.wholeWithinMs);
     if (told.length === 0) return;
     notWhole.push(...told);
     // The user has stopped waiting: that it is not healthy yet says little.
-    stop(`${drill.id} left the environment unhealthy: ${told.join('; ')}`, interrupt.aborted ? undefined : exitCodes.notUndone);
+    stop({ code: 'unhealthy', after: drill.id, found: told }, interrupt.aborted ? undefined : exitCodes.notUndone);
   };
 
-  const leftIn = async (environment: string | null): Promise<readonly string[]> => {
+  const leftIn = async (environment: string | null): Promise<readonly Unhealthy[]> => {
     try {
-      return await runner.left(environment);
+      return (await runner.left(environment)).map((text) => ({ code: 'left', text }));
     } catch (error) {
-      return [`whether something was left broken could not be told: ${messageOf(error)}`];
+      return [{ code: 'unchecked', of: 'leftovers', why: messageOf(error) }];
     }
   };
 
   /** Looks until nothing is lacking, or the time is over. */
-  const settle = async (environment: string | null, before: readonly Lack[], forMs: number): Promise<{ found: readonly Lack[]; told: string[] }> => {
+  const settle = async (environment: string | null, before: readonly Lack[], forMs: number): Promise<{ found: readonly Lack[]; told: Unhealthy[] }> => {
     const untilMs = clock.now() + forMs;
     for (let first = true; ; first = false) {
       const { found, told } = await lookOnce(environment, before);
@@ -140,24 +153,24 @@ export async function drive(input: DriveInput): Promise<Driven> {
     }
   };
 
-  const lookOnce = async (environment: string | null, before: readonly Lack[]): Promise<{ found: readonly Lack[]; told: string[] }> => {
+  const lookOnce = async (environment: string | null, before: readonly Lack[]): Promise<{ found: readonly Lack[]; told: Unhealthy[] }> => {
     try {
       const found = await runner.look(environment, interrupt);
       // At the start there is nothing to compare with: what may be intentional is taken for that.
       const told = atStart.has(environment) ? newLacks(found, before) : found.filter(({ mayBeMeant }) => !mayBeMeant);
-      return { found, told: told.map(lackText) };
+      return { found, told: told.map((lack) => ({ code: 'lack', lack })) };
     } catch (error) {
       if (interrupt.aborted) return { found: [], told: [] };
-      return { found: [], told: [`it could not be checked: ${messageOf(error)}`] };
+      return { found: [], told: [{ code: 'unchecked', of: 'health', why: messageOf(error) }] };
     }
   };
 
   try {
     while (waiting.length > 0 || running.size > 0) {
-      if (interrupt.aborted) stop('interrupted', exitCodes.interrupted);
-      else if (budget.signal.aborted && waiting.length > 0) stop(timeIsOver, exitCodes.inconclusive);
+      if (interrupt.aborted) stop({ code: 'interrupted' }, exitCodes.interrupted);
+      else if (budget.signal.aborted && waiting.length > 0) stop({ code: 'out-of-time', withinMs: withinMs! }, exitCodes.inconclusive);
       const next = waiting[0];
-      if (next && stopped === '' && mayBegin(next, [...running.keys()])) {
+      if (next && stopped === null && mayBegin(next, [...running.keys()])) {
         waiting.shift();
         running.set(next, one(next).finally(() => running.delete(next)));
         continue;
@@ -169,8 +182,7 @@ export async function drive(input: DriveInput): Promise<Driven> {
     takeBack();
     await Promise.allSettled(running.values());
   }
-  if (interrupt.aborted) stop('interrupted', exitCodes.interrupted);
-  const notRun = waiting.map((planned): NotRun => ({ ...planned, why: stopped }));
-  for (const each of notRun) onEvent({ type: 'not-run', notRun: each });
-  return { runs, notRun, notWhole, exitCode: mostSevere(codes), stopped };
+  if (interrupt.aborted) stop({ code: 'interrupted' }, exitCodes.interrupted);
+  for (const planned of waiting) onEvent({ type: 'not-run', planned, stopped: stopped! });
+  return { runs, notRun: waiting, notWhole, exitCode: mostSevere(codes), stopped };
 }

@@ -51,6 +51,8 @@ export interface EndedRun extends PlannedRun {
   readonly judged: JudgedRun | null;
   /** The last it said, for one without a verdict. */
   readonly lastWords: string;
+  /** It was ended and undone, because the gate's time limit of this length ran out. */
+  readonly cutShortAfterMs?: number;
 }
 
 /** A run that did not take place. */
@@ -73,7 +75,7 @@ export interface ComparedTime extends Difference {
   readonly slower: boolean;
 }
 
-/** All that a gate found. */
+/** All that a gate found, with its words. */
 export interface GateResult {
   readonly schemaVersion: 1;
   /** What this gate is called: its folder. */
@@ -91,8 +93,14 @@ export interface GateResult {
   /** What the environment lacked to be healthy, when that stopped the gate. */
   readonly notWhole: readonly string[];
   /** Null when no baseline was named. */
-  readonly comparison: Comparison | null;
+  readonly comparison: (Omit<Comparison, 'missing'> & { readonly missing: readonly { readonly drill: string; readonly why: string }[] }) | null;
 }
+
+/** Why a drill can't be compared with its baseline. */
+export type NotCompared =
+  | { readonly code: 'not-measured' | 'not-in-baseline' | 'other-measure' }
+  /** `what`: the id that differs, such as `etcd cluster`; null if it is the environment's name. */
+  | { readonly code: 'other-platform'; readonly what: string | null; readonly before: string | undefined; readonly now: string | undefined };
 
 export interface Comparison {
   /** Where the baseline came from. */
@@ -101,5 +109,5 @@ export interface Comparison {
   /** For a drill that became slower, the step of its recovery that grew most. */
   readonly grown: readonly (GrownStep & { readonly drill: string })[];
   /** What could not be compared, each with the reason. */
-  readonly missing: readonly { readonly drill: string; readonly why: string }[];
+  readonly missing: readonly { readonly drill: string; readonly because: NotCompared }[];
 }

@@ -29,10 +29,9 @@ export function checkEtcd(history: EtcdHistory, budget: Budget): readonly Findin
 function linearizability(history: EtcdHistory, judged: Judged): Finding {
   const check = 'linearizability';
   if (judged.verdict === 'held') {
-    const { open } = judged.problem;
-    const lost = open.length === 0 ? '' : `, ${open.length} more whose effect nobody saw or needs`;
-    return { check, verdict: 'held', says: `linearizable: ${judged.problem.order.length} of ${history.length} operations on ${history.keyCount === 1 ? 'one key' : `${history.keyCount} keys`} in one order${lost}` };
+    const { open, order } = judged.problem;
+    return { check, verdict: 'held', basis: { code: 'linearizable', operations: history.length, keys: history.keyCount, ordered: order.length, open: open.length } };
   }
-  if (judged.verdict === 'unknown') return { check, verdict: 'unknown', says: judged.why ?? 'not known' };
-  return { check, verdict: 'broken', says: 'not linearizable', counterexample: explain(judged) };
+  if (judged.verdict === 'unknown') return { check, verdict: 'unknown', basis: judged.why! };
+  return { check, verdict: 'broken', basis: { code: 'not-linearizable' }, counterexample: explain(judged) };
 }

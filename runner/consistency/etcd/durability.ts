@@ -54,23 +54,23 @@ export function judgeDurability(history: EtcdHistory): Finding {
     if (seen[key]! < 0) unseen.push(history.keyText(key));
     else {
       const counterexample = lost(history, key, written[key]!, seen[key]!, row[key]!, mayHaveGone[key] === 1);
-      if (counterexample) return { check, verdict: 'broken', says: `an acknowledged write is lost: key ${history.keyText(key)}`, counterexample };
+      if (counterexample) return { check, verdict: 'broken', basis: { code: 'write-lost', key: history.keyText(key) }, counterexample };
     }
   }
-  if (unseen.length > 0) return { check, verdict: 'unknown', says: `${unseen.length === 1 ? `${unseen[0]} was` : `${unseen[0]} and ${unseen.length - 1} more keys were`} not read after the last write` };
-  return { check, verdict: 'held', says: `the last acknowledged write of ${keys === 1 ? 'one key' : `each of ${keys} keys`} is in the final state, or was overwritten` };
+  if (unseen.length > 0) return { check, verdict: 'unknown', basis: { code: 'not-read', key: unseen[0]!, keys: unseen.length } };
+  return { check, verdict: 'held', basis: { code: 'durable', keys } };
 }
 
 function lost(history: EtcdHistory, key: number, write: number, read: number, row: number, mayHaveGone: boolean): Counterexample | undefined {
   const revision = history.revision.data[write]!;
   const put = lastStep(history, write, key);
-  let why: string | undefined;
+  let found: 'nothing' | 'older' | 'other' | undefined;
   if (row < 0) {
-    if (history.stepKind.data[put] === steps.put && !mayHaveGone) why = 'nothing is there, and nobody may have deleted it';
-  } else if (history.rowMod.data[row]! < revision) why = 'what is there is older';
-  else if (history.rowMod.data[row] === revision && (history.stepKind.data[put] !== steps.put || history.stepValue.data[put] !== history.rowValue.data[row])) why = 'something else is there in its place';
-  if (why === undefined) return undefined;
-  return { says: `${named(history, write)} was acknowledged; by ${named(history, read)} ${why}`, operations: [shown(history, write), shown(history, read, true)], stuckAtMs: history.call.data[read]! };
+    if (history.stepKind.data[put] === steps.put && !mayHaveGone) found = 'nothing';
+  } else if (history.rowMod.data[row]! < revision) found = 'older';
+  else if (history.rowMod.data[row] === revision && (history.stepKind.data[put] !== steps.put || history.stepValue.data[put] !== history.rowValue.data[row])) found = 'other';
+  if (found === undefined) return undefined;
+  return { violation: { code: 'write-lost', write: named(history, write), read: named(history, read), found }, operations: [shown(history, write), shown(history, read, true)], stuckAtMs: history.call.data[read]! };
 }
 
 function lastStep(history: EtcdHistory, item: number, key: number): number {

@@ -1,6 +1,5 @@
-import { count } from '../../core/index.ts';
 import { kindOf, outcomes, steps, type EtcdHistory } from '../etcd-history.ts';
-import type { Finding } from '../verdict.ts';
+import type { Finding, Violation } from '../verdict.ts';
 import { named, shown } from './shown.ts';
 
 const check = 'leases';
@@ -23,7 +22,7 @@ export function judgeLeases(history: EtcdHistory): Finding {
       refreshed.set(lease, [...(refreshed.get(lease) ?? []), { item, callMs, untilMs: callMs + history.ttl.data[item]! * 1000, returnMs: history.ret.data[item]! }]);
     }
   }
-  if (refreshed.size === 0) return { check, verdict: 'held', says: 'there was none' };
+  if (refreshed.size === 0) return { check, verdict: 'held', basis: { code: 'nothing-to-check' } };
   const puts = attachments(history, refreshed);
   const others = changes(history);
   let looks = 0;
@@ -43,12 +42,12 @@ export function judgeLeases(history: EtcdHistory): Finding {
       const excused = others.get(key)!.some((other) => other !== put.item && other !== item && history.call.data[other]! <= goneMs && history.ret.data[other]! >= history.call.data[put.item]!);
       if (excused) continue;
       const name = history.leases.texts[put.lease]!;
-      const says = `lease ${name} was to live until ${alive.untilMs} ms at least by ${named(history, alive.item)}, but ${history.keyText(key)}, put with it, was gone by ${goneMs} ms: ${named(history, item)}`;
+      const violation: Violation = { code: 'lease-expired', lease: name, renewal: named(history, alive.item), untilMs: alive.untilMs, key: history.keyText(key), read: named(history, item), goneMs };
       const operations = [...new Set([alive.item, put.item])].map((one) => shown(history, one));
-      return { check, verdict: 'broken', says: `lease ${name} ended before its time`, counterexample: { says, operations: [...operations, shown(history, item, true)], stuckAtMs: goneMs } };
+      return { check, verdict: 'broken', basis: { code: 'lease-expired', lease: name }, counterexample: { violation, operations: [...operations, shown(history, item, true)], stuckAtMs: goneMs } };
     }
   }
-  return { check, verdict: 'held', says: `${refreshed.size === 1 ? 'one lease' : `${refreshed.size} leases`}, and ${count(looks, 'read')} of keys that were gone: none ended before its time` };
+  return { check, verdict: 'held', basis: { code: 'leases-kept', leases: refreshed.size, reads: looks } };
 }
 
 function attachments(history: EtcdHistory, leases: ReadonlyMap<number, unknown>): Map<number, { item: number; lease: number }[]> {

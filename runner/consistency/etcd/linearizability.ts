@@ -1,4 +1,4 @@
-import type { Budget, Verdict } from '../verdict.ts';
+import type { Budget, FindingBasis, Verdict } from '../verdict.ts';
 import type { EtcdHistory } from '../etcd-history.ts';
 import { findComponents, itemsOf, keysOf } from './components.ts';
 import { makeProblem, type Problem, type Scope } from './problem.ts';
@@ -20,7 +20,7 @@ export interface Judged {
   readonly sameRevision?: readonly [number, number];
   readonly conflict?: Conflict;
   /** Why it isn't known. */
-  readonly why?: string;
+  readonly why?: FindingBasis;
 }
 
 const everySoManyItems = 65_536;
@@ -45,7 +45,7 @@ export function judgeEtcd(history: EtcdHistory, scope: Scope, budget: Budget): J
   if (sameRevision) return isGuess(sameRevision) ? guessed : { verdict: 'broken', problem, sameRevision };
   const components = findComponents(problem);
   const conflicts = replay(problem, components, budget);
-  if (!conflicts) return { verdict: 'unknown', problem, why: 'the time was over' };
+  if (!conflicts) return { verdict: 'unknown', problem, why: { code: 'out-of-budget', of: 'time' } };
   if (conflicts.size === 0) return { verdict: 'held', problem };
   if (problem.notUnique !== undefined) return guessed;
   const withOpen = new Set(problem.open.map(({ keys }) => components[keys[0]!]!));
@@ -130,7 +130,7 @@ function replay(problem: Problem, components: Int32Array, budget: Budget): Map<n
 function searchAll(problem: Problem, components: Int32Array, searches: readonly Contradicted[], budget: Budget): Judged {
   const begin = (one: Contradicted): ComponentSearch => new ComponentSearch(problem, one, components, budget);
   const first: (readonly Guest[])[] = [];
-  let why: string | undefined;
+  let why: FindingBasis | undefined;
   for (const one of searches) {
     const search = begin(one);
     const guests = search.next();
@@ -149,7 +149,7 @@ function searchAll(problem: Problem, components: Int32Array, searches: readonly 
       found[index] = guests;
       if (solve(index + 1)) return true;
       found.length = index;
-      if (budget.over()) why = 'the time was over before all possibilities were tried';
+      if (budget.over()) why = { code: 'out-of-budget', of: 'time' };
       if (why !== undefined) return false;
     }
     why ??= search.unknown;

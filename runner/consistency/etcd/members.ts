@@ -20,12 +20,10 @@ export function judgeMembers({ hashes }: EtcdHistory): Finding {
     const other = group.find(({ hash }) => hash !== group[0]!.hash);
     if (!other) continue;
     const first = group[0]!;
-    const says = first.m === other.m
-      ? `member ${other.m} has had two contents at revision ${other.at}`
-      : `members ${first.m} and ${other.m} hold different data at revision ${other.at}`;
+    const differ = { code: 'members-differ', first: first.m, second: other.m, revision: other.at } as const;
     const operations = [first, other].map((one) => ({ client: one.m, callMs: one.t, returnMs: one.t, text: `HashKV at revision ${one.at} is ${one.hash}`, impossible: one === other, line: 0 }));
-    return { check, verdict: 'broken', says, counterexample: { says, operations, stuckAtMs: other.t } };
+    return { check, verdict: 'broken', basis: differ, counterexample: { violation: differ, operations, stuckAtMs: other.t } };
   }
-  if (compared === 0) return { check, verdict: 'unknown', says: 'no two members told their hash at one revision' };
-  return { check, verdict: 'held', says: `the members held the same at ${compared === 1 ? 'one revision' : `${compared} revisions`}` };
+  if (compared === 0) return { check, verdict: 'unknown', basis: { code: 'no-hashes' } };
+  return { check, verdict: 'held', basis: { code: 'members-agree', revisions: compared } };
 }

@@ -1,5 +1,6 @@
 import { Ints, orderBy } from '../columns.ts';
 import { branches, kindOf, outcomes, steps, type EtcdHistory } from '../etcd-history.ts';
+import type { FindingBasis } from '../verdict.ts';
 import { FreeRevisions } from './free-revisions.ts';
 import { settle, type Evidence, type OpenOperation } from './settle.ts';
 
@@ -22,7 +23,7 @@ export interface Problem {
   readonly keysOfLease: readonly (readonly number[])[];
   readonly free: FreeRevisions;
   /** What can't be checked, in words. */
-  readonly notUnique: string | undefined;
+  readonly notUnique: FindingBasis | undefined;
 }
 
 export interface Scope extends Evidence {

@@ -1,4 +1,4 @@
-import type { Budget } from '../verdict.ts';
+import type { Budget, FindingBasis } from '../verdict.ts';
 import { keysOf } from './components.ts';
 import type { Problem } from './problem.ts';
 import { findRoom, type Guest } from './free-revisions.ts';
@@ -50,7 +50,7 @@ export class ComponentSearch {
   /** The first contradiction that nothing fixes. */
   readonly conflict: Conflict;
   /** A negative answer is not to be had: time or memory ran out, or something was asked of a revision that isn't known. */
-  unknown: string | undefined;
+  unknown: FindingBasis | undefined;
   readonly #problem: Problem;
   readonly #budget: Budget;
   readonly #state: EtcdState;
@@ -96,7 +96,7 @@ export class ComponentSearch {
   /** Where the open operations of a solution have room, in their order; undefined when there is no other solution. */
   next(): readonly Guest[] | undefined {
     const guests = this.#next();
-    if (this.#state.undecided) this.unknown ??= 'a comparison asks for the revision of a write without an answer, which is not known';
+    if (this.#state.undecided) this.unknown ??= { code: 'unknown-revision' };
     return this.unknown === undefined ? guests : undefined;
   }
 
@@ -161,7 +161,7 @@ export class ComponentSearch {
   #isOver(): boolean {
     if ((this.#sinceLook += 1) > stepsBetweenLooks) {
       this.#sinceLook = 0;
-      if (this.#budget.over()) this.unknown = 'the time was over before all possibilities were tried';
+      if (this.#budget.over()) this.unknown = { code: 'out-of-budget', of: 'time' };
     }
     return this.unknown !== undefined;
   }
@@ -202,7 +202,7 @@ export class ComponentSearch {
       let failed = this.#seen.get(signature);
       if (failed === undefined) {
         this.#seenBytes += bytesAPlacement + 2 * signature.length;
-        if (this.#seenBytes > this.#budget.memoryBytes) this.unknown = 'the memory was used up before all possibilities were tried';
+        if (this.#seenBytes > this.#budget.memoryBytes) this.unknown = { code: 'out-of-budget', of: 'memory' };
         const guests = this.#guests();
         if (!('className' in guests) && findRoom([guests], this.#problem.free)) {
           choice.tried = place;

@@ -18,17 +18,18 @@ export function judgeSerializable(together: Judged, alone: Judged): Finding {
   const back = findBackwards(together);
   if (back) {
     const [earlier, later] = back;
-    const says = `member ${history.members.texts[history.member.data[later]!]} went back in time: ${named(history, earlier)} had returned before ${named(history, later)} was called`;
-    return { check, verdict: 'broken', says: 'a member went back in time', counterexample: { says, ...pastAnswer(history, later), operations: [shown(history, earlier), shown(history, later, true)], stuckAtMs: history.call.data[later]! } };
+    const violation = { code: 'went-back', member: history.members.texts[history.member.data[later]!]!, earlier: named(history, earlier), later: named(history, later) } as const;
+    return { check, verdict: 'broken', basis: { code: 'went-back' }, counterexample: { violation, ...pastAnswer(history, later), operations: [shown(history, earlier), shown(history, later, true)], stuckAtMs: history.call.data[later]! } };
   }
   let reads = 0;
   for (let item = 0; item < history.length; item += 1) if (history.serializable.data[item] === 1 && history.outcome.data[item] === outcomes.ok) reads += 1;
-  if (together.verdict === 'held') return { check, verdict: 'held', says: `${reads} serializable reads: none went back, each of a state that was` };
-  if (reads === 0) return { check, verdict: 'held', says: 'there was none' };
+  if (together.verdict === 'held') return { check, verdict: 'held', basis: { code: 'serializable', reads } };
+  if (reads === 0) return { check, verdict: 'held', basis: { code: 'nothing-to-check' } };
   if (alone.verdict === 'held' && together.verdict === 'broken' && !together.outOfTime && !together.sameRevision) {
-    return { check, verdict: 'broken', says: 'a serializable read shows what never was', counterexample: explain(together) };
+    return { check, verdict: 'broken', basis: { code: 'never-existed' }, counterexample: explain(together) };
   }
-  return { check, verdict: 'unknown', says: alone.verdict === 'held' ? (together.why ?? 'what they show cannot be compared') : 'there is no order of the writes to compare them with' };
+  const hasOrder = alone.verdict === 'held';
+  return { check, verdict: 'unknown', basis: (hasOrder ? together.why : undefined) ?? { code: 'not-comparable', hasOrder } };
 }
 
 /** Two answers of one member whose revisions contradict time. */

@@ -1,4 +1,5 @@
 import { kindOf, outcomes, steps, type EtcdHistory } from '../etcd-history.ts';
+import type { FindingBasis } from '../verdict.ts';
 import type { FreeRevisions } from './free-revisions.ts';
 
 export interface Evidence {
@@ -14,7 +15,7 @@ export interface Evidence {
  *
  * @param known the revisions of the writes that were answered
  */
-export function settle(history: EtcdHistory, open: readonly OpenOperation[], known: FreeRevisions, evidence: Evidence): { placed: Float64Array; notUnique: string | undefined } {
+export function settle(history: EtcdHistory, open: readonly OpenOperation[], known: FreeRevisions, evidence: Evidence): { placed: Float64Array; notUnique: FindingBasis | undefined } {
   const placed = new Float64Array(history.length + history.leases.texts.length);
   if (open.length === 0) return { placed, notUnique: undefined };
   const { writers, unsure, notUnique } = writersOf(history, open);
@@ -35,10 +36,10 @@ export function settle(history: EtcdHistory, open: readonly OpenOperation[], kno
   return { placed, notUnique };
 }
 
-function writersOf(history: EtcdHistory, open: readonly OpenOperation[]): { writers: Map<number, number>; unsure: Uint8Array; notUnique: string | undefined } {
+function writersOf(history: EtcdHistory, open: readonly OpenOperation[]): { writers: Map<number, number>; unsure: Uint8Array; notUnique: FindingBasis | undefined } {
   const writers = new Map<number, number>();
   const unsure = new Uint8Array(history.values.texts.length);
-  let notUnique: string | undefined;
+  let notUnique: FindingBasis | undefined;
   for (const { item } of open) {
     if (item >= history.length) continue;
     for (let step = history.stepFrom.data[item]!; step < history.stepFrom.data[item + 1]!; step += 1) {
@@ -46,7 +47,7 @@ function writersOf(history: EtcdHistory, open: readonly OpenOperation[]): { writ
       const value = history.stepValue.data[step]!;
       const both = history.stepLo.data[step]! * 2 ** 31 + value;
       if ((writers.get(both) ?? item) !== item) {
-        notUnique ??= `two writes without an answer put the same value ${JSON.stringify(history.values.texts[value])} to ${JSON.stringify(history.keyText(history.stepLo.data[step]!))}: which of them was seen can't be told`;
+        notUnique ??= { code: 'same-value', key: history.keyText(history.stepLo.data[step]!), value: history.values.texts[value]! };
       }
       writers.set(both, item);
       unsure[value] = 1;

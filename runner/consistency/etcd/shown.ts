@@ -1,6 +1,6 @@
 import { kindOf, kinds, outcomes, ownMember, relations, steps, targets, type EtcdHistory } from '../etcd-history.ts';
 import { short } from '../short.ts';
-import type { Counterexample, ShownOperation } from '../verdict.ts';
+import type { Counterexample, NamedOperation, ShownOperation } from '../verdict.ts';
 
 /** An operation as a counterexample shows it. */
 export function shown(history: EtcdHistory, item: number, impossible = false): ShownOperation {
@@ -20,17 +20,16 @@ export function shown(history: EtcdHistory, item: number, impossible = false): S
   };
 }
 
-/** An operation in a sentence. */
-export function named(history: EtcdHistory, item: number): string {
-  if (item >= history.length) return `the end of lease ${history.leases.texts[item - history.length]!}`;
-  const line = history.line.data[item]!;
-  return `${textOf(history, item)}, by client ${history.client.data[item]}${line > 0 ? ` (line ${line})` : ''}`;
+/** An operation as a violation refers to it. */
+export function named(history: EtcdHistory, item: number): NamedOperation {
+  const { text, line } = shown(history, item);
+  return item >= history.length ? { text, line } : { text, client: String(history.client.data[item]), line };
 }
 
 /** Whom an answer blames that is older than one before it; nothing where the history doesn't say who gave it. */
-export function pastAnswer(history: EtcdHistory, item: number): Pick<Counterexample, 'blames'> {
+export function pastAnswer(history: EtcdHistory, item: number): Pick<Counterexample, 'blamed'> {
   const member = history.members.texts[history.member.data[item]!]!;
-  return member === ownMember(history.client.data[item]!) ? {} : { blames: `${member} answered from the past: ${textOf(history, item)}` };
+  return member === ownMember(history.client.data[item]!) ? {} : { blamed: { member, answer: textOf(history, item) } };
 }
 
 export function textOf(history: EtcdHistory, item: number): string {
@@ -57,7 +56,7 @@ export function compareText(history: EtcdHistory, compare: number): string {
 function stepText(history: EtcdHistory, item: number, step: number): string {
   const lo = history.stepLo.data[step]!;
   const wide = history.stepHi.data[step]! - lo > 1;
-  const key = history.keyText(lo) + (wide ? ` and the keys behind it` : '');
+  const key = history.keyText(lo) + (wide ? ` and following` : '');
   const kind = history.stepKind.data[step];
   if (kind === steps.put) return `put ${key} = ${short(history.values.texts[history.stepValue.data[step]!]!)}`;
   if (kind === steps.delete) {

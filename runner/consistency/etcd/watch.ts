@@ -1,4 +1,3 @@
-import { count } from '../../core/index.ts';
 import type { WatchEvent } from '../../platform/index.ts';
 import { outcomes, steps, type EtcdHistory } from '../etcd-history.ts';
 import type { WatchRecord } from '../records.ts';
@@ -7,9 +6,6 @@ import type { Counterexample, Finding } from '../verdict.ts';
 import { named, shown } from './shown.ts';
 
 const check = 'watch';
-
-/** Seen of Debian 12's 3.4.23, and fixed in those. */
-const knownDefect = '; etcd before 3.4.34 and 3.5.16 loses a deletion at the very revision that it was compacted to';
 
 interface Told {
   readonly text: string;
@@ -28,7 +24,7 @@ interface Told {
  * @param placed by operation: when one without an answer is known to have taken effect; 0 when it isn't
  */
 export function judgeWatches(history: EtcdHistory, placed?: Float64Array): Finding {
-  if (history.watches.length === 0) return { check, verdict: 'unknown', says: 'nobody watched' };
+  if (history.watches.length === 0) return { check, verdict: 'unknown', basis: { code: 'no-watch' } };
   const streams = new Map<string, WatchRecord[]>();
   for (const record of history.watches) {
     const own = streams.get(record.watch);
@@ -39,13 +35,13 @@ export function judgeWatches(history: EtcdHistory, placed?: Float64Array): Findi
   const covered: Covered[] = [];
   for (const [name, records] of streams) {
     const read = readStream(name, records, log);
-    if ('says' in read) return broken(read);
+    if ('violation' in read) return broken(read);
     covered.push(read);
   }
   const wrong = compareWithWrites(history, placed, log, covered) ?? findMissing(log, covered);
   if (wrong) return broken(wrong);
   const events = covered.reduce((sum, { revisions }) => sum + revisions.size, 0);
-  return { check, verdict: 'held', says: `${count(streams.size, 'watch', 'watches')} told of ${count(events, 'revision')}: each once, in order, and the same` };
+  return { check, verdict: 'held', basis: { code: 'watches-agree', watches: streams.size, revisions: events } };
 }
 
 interface Covered {
@@ -73,8 +69,8 @@ function readStream(stream: string, records: readonly WatchRecord[], log: Map<nu
     let before = -1;
     for (const event of record.events ?? []) {
       const revision = modOf(event);
-      if (revision < before) return said(stream, record, `tells of revision ${revision} behind ${before}: ${textOf(event)}`);
-      if (revision !== before && revision <= last) return said(stream, record, `tells of revision ${revision} ${revisions.has(revision) ? 'again' : `after ${last}`}: ${textOf(event)}`);
+      if (revision < before) return outOfOrder(stream, record, event, before);
+      if (revision !== before && revision <= last) return outOfOrder(stream, record, event, revisions.has(revision) ? undefined : last);
       before = revision;
       revisions.add(revision);
       const known = log.get(revision) ?? new Map<string, Told>();
@@ -82,10 +78,10 @@ function readStream(stream: string, records: readonly WatchRecord[], log: Map<nu
       const text = textOf(event);
       const detail = event.slice(4).join();
       const other = known.get(event[1]);
-      if (other?.stream === stream && other.t === record.t) return said(stream, record, `tells of ${event[1]} twice in revision ${revision}`);
+      if (other?.stream === stream && other.t === record.t) return outOfOrder(stream, record, event, undefined);
       if (other && (other.text !== text || other.detail !== detail)) {
         return {
-          says: `at revision ${revision} watch ${other.stream} tells "${other.text}" (${other.detail}), watch ${stream} "${text}" (${detail})`,
+          violation: { code: 'watches-differ', watch: stream, revision, event: `${text} (${detail})`, other: other.stream, otherEvent: `${other.text} (${other.detail})` },
           operations: [shownTold(other, false), shownTold({ text, detail, stream, t: record.t }, true)],
           stuckAtMs: record.t,
         };
@@ -116,20 +112,20 @@ function compareWithWrites(history: EtcdHistory, placed: Float64Array | undefine
     if (!told) {
       const [blind] = covered.flatMap(({ stream, spans }) => spans.flatMap((span) => (span.from <= revision && revision <= span.to ? [{ stream, span }] : [])));
       if (!blind) continue;
-      const known = blind.span.from === revision && expected.every((text) => text.startsWith('delete ')) ? knownDefect : '';
-      return { says: `watch ${blind.stream} says nothing of ${named(history, item)}, and went on to later revisions${known}`, operations: [shown(history, item, true)], stuckAtMs: null };
+      const isKnown = blind.span.from === revision && expected.every(isDeletion);
+      return { violation: { code: 'watch-skipped', watch: blind.stream, revision, skipped: named(history, item), isKnown }, operations: [shown(history, item, true)], stuckAtMs: null };
     }
     const lie = [...told.values()].find(({ text }) => !expected.includes(text));
-    if (lie) return { says: `watch ${lie.stream} tells "${lie.text}" at revision ${revision}, which is ${named(history, item)}`, operations: [shown(history, item), shownTold(lie, true)], stuckAtMs: lie.t };
+    if (lie) return { violation: { code: 'watch-invented', watch: lie.stream, revision, event: lie.text, write: named(history, item) }, operations: [shown(history, item), shownTold(lie, true)], stuckAtMs: lie.t };
     if (history.outcome.data[item] === outcomes.ambiguous) continue;
-    const missing = expected.find((own) => own.startsWith('put ') && ![...told.values()].some(({ text }) => text === own));
-    if (missing !== undefined) return { says: `the watches tell of a part of revision ${revision} only: "${missing}" is missing of ${named(history, item)}`, operations: [shown(history, item, true)], stuckAtMs: null };
+    const missing = expected.find((own) => !isDeletion(own) && ![...told.values()].some(({ text }) => text === own));
+    if (missing !== undefined) return { violation: { code: 'watch-partial', revision, missing, write: named(history, item) }, operations: [shown(history, item, true)], stuckAtMs: null };
   }
   for (const [revision, told] of log) {
     if (answered.has(revision)) continue;
     for (const [key, event] of told) {
-      if (may.has(event.text) || (event.text.startsWith('delete ') && leased.has(key))) continue;
-      return { says: `watch ${event.stream} tells "${event.text}" at revision ${revision}, which nobody did`, operations: [shownTold(event, true)], stuckAtMs: event.t };
+      if (may.has(event.text) || (isDeletion(event.text) && leased.has(key))) continue;
+      return { violation: { code: 'watch-invented', watch: event.stream, revision, event: event.text }, operations: [shownTold(event, true)], stuckAtMs: event.t };
     }
   }
   return undefined;
@@ -144,8 +140,8 @@ function findMissing(log: ReadonlyMap<number, ReadonlyMap<string, Told>>, covere
       if (missing === undefined) continue;
       const all = [...log.get(missing)!.values()];
       const [told] = all;
-      const known = missing === from && all.every(({ text }) => text.startsWith('delete ')) ? knownDefect : '';
-      return { says: `watch ${stream} skipped revision ${missing} ("${told!.text}", told by watch ${told!.stream}) and went on to ${to}${known}`, operations: [shownTold(told!, true)], stuckAtMs: told!.t };
+      const isKnown = missing === from && all.every(({ text }) => isDeletion(text));
+      return { violation: { code: 'watch-skipped', watch: stream, revision: missing, skipped: { text: told!.text, line: 0 }, isKnown }, operations: [shownTold(told!, true)], stuckAtMs: told!.t };
     }
   }
   return undefined;
@@ -164,12 +160,18 @@ function textOf(event: WatchEvent): string {
   return event[0] === 'put' ? `put ${event[1]} = ${event[2]}` : `delete ${event[1]}`;
 }
 
+/** Changes are compared in their notation, which begins with the verb. */
+function isDeletion(change: string): boolean {
+  return change.startsWith('delete ');
+}
+
 function modOf(event: WatchEvent): number {
   return event[0] === 'put' ? event[3] : event[2];
 }
 
-function said(stream: string, { t }: WatchRecord, what: string): Counterexample {
-  return { says: `watch ${stream} ${what}`, operations: [shownTold({ text: what, detail: '', stream, t }, true)], stuckAtMs: t };
+function outOfOrder(stream: string, { t }: WatchRecord, event: WatchEvent, after: number | undefined): Counterexample {
+  const text = textOf(event);
+  return { violation: { code: 'watch-order', watch: stream, revision: modOf(event), event: text, ...(after !== undefined && { after }) }, operations: [shownTold({ text, detail: '', stream, t }, true)], stuckAtMs: t };
 }
 
 function shownTold({ text, stream, t }: Told, impossible: boolean): Counterexample['operations'][number] {
@@ -177,5 +179,5 @@ function shownTold({ text, stream, t }: Told, impossible: boolean): Counterexamp
 }
 
 function broken(counterexample: Counterexample): Finding {
-  return { check, verdict: 'broken', says: 'the watches do not tell what was written', counterexample };
+  return { check, verdict: 'broken', basis: { code: 'watch-wrong' }, counterexample };
 }

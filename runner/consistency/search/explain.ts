@@ -1,28 +1,12 @@
 import { short } from '../short.ts';
-import type { Counterexample } from '../verdict.ts';
+import type { Counterexample, NamedOperation, Violation } from '../verdict.ts';
 import type { Contradiction } from './contradiction.ts';
 import type { PlainOperation } from './history.ts';
 
 /** One answer, and what it contradicts. */
 export function explainContradiction({ rule, others }: Contradiction, stuck: PlainOperation): Counterexample {
-  return show([...others, stuck], stuck, `${onKey(stuck)}${reason(rule, others.at(-1), stuck)}`);
-}
-
-function reason(rule: Contradiction['rule'], other: PlainOperation | undefined, stuck: PlainOperation): string {
-  const value = stuck.call.f === 'cas' ? stuck.call.from : stuck.answer;
-  if (!other) return `${doneBy(stuck)}, but nobody had written ${short(value ?? '')}`;
-  const returned = `${doneBy(stuck)}, but ${nameOf(other)} had returned before that`;
-  switch (rule) {
-    case 'missing':
-      return `${nameOf(stuck)} lacks ${other.call.f === 'append' ? short(other.call.value) : ''}, which client ${other.client} had appended before (line ${other.line}), and nobody overwrote the value in between`;
-    case 'diverged':
-      return `${doneBy(stuck)}, and ${doneBy(other)}${other.returnMs < stuck.callMs ? ' before that' : ''}, though nothing but appends came in between`;
-    case 'unchanged':
-      return `${returned}, and nobody changed the value afterwards`;
-    case 'stale':
-    case 'never written':
-      return value === null ? returned : `${returned}, and nothing made it ${short(value)} afterwards`;
-  }
+  const other = others.at(-1);
+  return show([...others, stuck], stuck, { code: 'contradiction', key: stuck.key, rule, answer: named(stuck), ...(other && { other: named(other) }) });
 }
 
 /**
@@ -33,15 +17,12 @@ function reason(rule: Contradiction['rule'], other: PlainOperation | undefined, 
  */
 export function explainOrder({ operations: few, since }: { readonly operations: readonly PlainOperation[]; readonly since?: PlainOperation }, stuck: PlainOperation, all: readonly PlainOperation[]): Counterexample {
   const operations = all.filter(({ client, callMs }) => few.some((one) => one.client === client && one.callMs === callMs));
-  const after = since ? `after ${nameOf(since)}, ` : '';
-  const count = operations.length - (since ? 1 : 0);
-  const wrong = count === 1 ? `nothing explains ${nameOf(stuck)}` : `no order of these ${count} operations explains their answers: ${nameOf(stuck)} fits nowhere`;
-  return show(operations, stuck, `${onKey(stuck)}${after}${wrong}`);
+  return show(operations, stuck, { code: 'no-order', key: stuck.key, answer: named(stuck), ...(since && { since: named(since) }), operations: operations.length - (since ? 1 : 0) });
 }
 
-function show(operations: readonly PlainOperation[], stuck: PlainOperation, says: string): Counterexample {
+function show(operations: readonly PlainOperation[], stuck: PlainOperation, violation: Violation): Counterexample {
   return {
-    says,
+    violation,
     stuckAtMs: stuck.returnMs,
     operations: operations.map((operation) => ({
       client: operation.client,
@@ -54,18 +35,8 @@ function show(operations: readonly PlainOperation[], stuck: PlainOperation, says
   };
 }
 
-function onKey({ key }: PlainOperation): string {
-  return key === '' ? '' : `key ${JSON.stringify(key)}: `;
-}
-
-function nameOf(operation: PlainOperation): string {
-  return `client ${operation.client}'s ${whatOf(operation)} (line ${operation.line})`;
-}
-
-/** What an answer says that happened. */
-function doneBy({ client, call, answer, differs, line }: PlainOperation): string {
-  const done = call.f === 'cas' ? (differs ? `found another value than ${short(call.from)}` : `replaced ${short(call.from)} by ${short(call.to)}`) : answer === null ? 'found nothing' : `read ${short(answer)}`;
-  return `client ${client} ${done} (line ${line})`;
+function named(operation: PlainOperation): NamedOperation {
+  return { text: whatOf(operation), client: operation.client, line: operation.line };
 }
 
 function textOf(operation: PlainOperation): string {

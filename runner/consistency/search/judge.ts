@@ -18,7 +18,7 @@ export function judgePlain(operations: readonly PlainOperation[], model: PlainMo
   const fresh: Value = initial ?? (model === 'kv' ? '' : null);
   const byKey = Map.groupBy(operations, ({ key }) => key);
   let left: readonly (readonly PlainOperation[])[] = [...byKey.values()].sort((a, b) => a.length - b.length);
-  let unknown: string[] = [];
+  let unknown: ('time' | 'memory')[] = [];
   // One key that is broken is enough: those that take long have their turn when the others are known.
   for (const isLast of [false, true]) {
     unknown = [];
@@ -26,22 +26,22 @@ export function judgePlain(operations: readonly PlainOperation[], model: PlainMo
     for (const own of left) {
       const found = judgeKey(own, fresh, budget, isLast ? budget : soon(own, budget));
       if (found === undefined) continue;
-      if (typeof found !== 'string') return { check, verdict: 'broken', says: `not linearizable${own[0]!.key === '' ? '' : `: key ${JSON.stringify(own[0]!.key)}`}`, counterexample: found };
+      if (typeof found !== 'string') return { check, verdict: 'broken', basis: { code: 'not-linearizable', ...(own[0]!.key !== '' && { key: own[0]!.key }) }, counterexample: found };
       hard.push(own);
       unknown.push(found);
     }
     left = hard;
   }
-  if (unknown.length > 0) return { check, verdict: 'unknown', says: `${unknown[0]}${unknown.length > 1 ? ` (${unknown.length} keys)` : ''}` };
-  return { check, verdict: 'held', says: `linearizable: ${operations.length} operations on ${byKey.size === 1 ? 'one key' : `${byKey.size} keys`}` };
+  if (unknown.length > 0) return { check, verdict: 'unknown', basis: { code: 'out-of-budget', of: unknown[0]!, keys: unknown.length } };
+  return { check, verdict: 'held', basis: { code: 'linearizable', operations: operations.length, keys: byKey.size } };
 }
 
 /**
  * @param budget for the explanation
  * @param own for the search
- * @returns undefined when the key is linearizable, why it isn't known, or what is wrong
+ * @returns undefined when the key is linearizable, what the search ran out of, or what is wrong
  */
-function judgeKey(operations: readonly PlainOperation[], fresh: Value, budget: Budget, own: Budget): string | Counterexample | undefined {
+function judgeKey(operations: readonly PlainOperation[], fresh: Value, budget: Budget, own: Budget): 'time' | 'memory' | Counterexample | undefined {
   const { verdict, why } = linearize(operations, fresh, own);
   if (verdict === 'held') return undefined;
   const answers = answersOf(operations);

@@ -8,7 +8,7 @@ import { never, Timeline } from './timeline.ts';
 export interface Linearized {
   readonly verdict: 'held' | 'broken' | 'unknown';
   /** Why it isn't known. */
-  readonly why?: string;
+  readonly why?: 'time' | 'memory';
 }
 
 const stepsBetweenLooks = 1024;
@@ -59,14 +59,14 @@ class Search {
     for (let operation = 0; operation < operations.length; operation += 1) if (model.isAsking(operation)) this.asking += 1;
   }
 
-  /** @returns why it gave up; undefined when it is done */
-  run(budget: Budget): string | undefined {
+  /** @returns what it ran out of; undefined when it is done */
+  run(budget: Budget): 'time' | 'memory' | undefined {
     if (this.#demand.isUnmetAtFirst(this.#state)) return undefined;
     this.#look();
     let moment = this.#time.first;
     for (let steps = 1; this.asking > 0; steps += 1) {
-      if (steps % stepsBetweenLooks === 0 && budget.over()) return 'the time was over before all orders were tried';
-      if (this.#deadEnds.bytes > budget.memoryBytes) return 'the memory was used up before all orders were tried';
+      if (steps % stepsBetweenLooks === 0 && budget.over()) return 'time';
+      if (this.#deadEnds.bytes > budget.memoryBytes) return 'memory';
       if (this.#time.isCall(moment)) {
         moment = this.#place(this.#time.operationAt[moment]!) ? this.#time.first : this.#time.after(moment);
         continue;

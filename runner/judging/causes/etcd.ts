@@ -46,6 +46,6 @@ function endsAgain({ news }: Missed): boolean {
 export const memberLied: FindCause = ({ slo, consistency }) => {
   if (slo.form !== 'consistent') return undefined;
   const findings = consistency.find(({ probe }) => probe === slo.probe)?.findings ?? [];
-  const says = findings.find(({ verdict, counterexample }) => verdict === 'broken' && counterexample?.blames !== undefined)?.counterexample?.blames;
-  return says === undefined ? undefined : { code: 'wrong-member', says };
+  const blamed = findings.find(({ verdict, counterexample }) => verdict === 'broken' && counterexample?.blamed)?.counterexample?.blamed;
+  return blamed && { code: 'wrong-member', ...blamed };
 };

@@ -1,6 +1,7 @@
 import { z } from 'zod';
-import { list, number, targetSchema, text } from '../../core/index.ts';
-import { fact, instant, oneOf, recorded } from './fact.ts';
+import { fact, list, number, oneOf, targetSchema, text } from '../../core/index.ts';
+import { absenceSchema, endingSchema, runNotes } from '../../journal/index.ts';
+import { instant, recorded } from './fact.ts';
 
 export const sparedSchema = list(z.object({ target: targetSchema, why: recorded }));
 
@@ -27,6 +28,7 @@ export const doubtSchema = oneOf('doubt', 'Why a run proves less than its drill 
   fact('left-missing', 'When the run ended, something was missing, targets were not seen to come back, or streams were still bad', {
     afterMs: number,
     missing: list(recorded),
+    absent: list(absenceSchema).optional(),
     notBack: list(text),
     stillBad: list(z.object({ stream: text, why: recorded })),
   }),
@@ -64,8 +66,8 @@ export const remarkSchema = oneOf('remark', 'What there is to know about a step 
 
 export const noteSchema = oneOf('note', 'What the reader of a report should know', [
   fact('recorded', 'A note that the run wrote', { text: recorded }),
-  fact('output', 'A line of output of the command that was measured', { text: recorded }),
-  fact('stop-condition', 'A stop condition was met', { reason: recorded }),
+  ...runNotes,
+  fact('stop-condition', 'A stop condition was met', { reason: recorded, because: endingSchema.optional() }),
   fact('undelivered', "A notification wasn't delivered", { to: text, about: text, why: recorded }),
   fact('stalls', "firedrill itself stalled, and couldn't observe", { times: number, longestMs: number, totalMs: number }),
   fact('calls', 'The calls to AWS were counted; they are in `calls`'),

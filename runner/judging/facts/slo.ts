@@ -1,6 +1,7 @@
 import { z } from 'zod';
-import { list, number, text } from '../../core/index.ts';
-import { bar, endless, fact, instant, oneOf, recorded, stretch } from './fact.ts';
+import { blameSchema, findingBasisSchema, violationSchema } from '../../consistency/index.ts';
+import { fact, list, number, oneOf, text } from '../../core/index.ts';
+import { bar, endless, instant, recorded, stretch } from './fact.ts';
 
 const length = { length: bar, bestMs: endless };
 const outages = z.object({ certain: number, possible: number });
@@ -32,7 +33,7 @@ export const measureSchema = oneOf('measure', 'What an SLO measured', [
     unknown: number,
   }),
   fact('operations', 'How many operations were checked without finding a violation', { of: number }),
-  fact('violation', 'The first consistency violation, and the other checks that failed', { says: recorded, others: list(text) }),
+  fact('violation', 'The first consistency violation, and the other checks that failed', { found: findingBasisSchema, others: list(text) }),
   fact('lost', 'Acknowledged events that never arrived', { events: number, of: number }),
   fact('duplicates', 'Events that arrived again', { events: number, of: number }),
   fact('out-of-order', 'Events that arrived after a later one with the same key', { events: number, of: number }),
@@ -68,8 +69,9 @@ export const sloBasisSchema = oneOf('sloBasis', 'Why an SLO has its verdict', [
   }),
   fact('slower-target', 'A target took longer to come back than the probe reports', { target: text, took: bar, reported: bar }),
   fact('no-history', 'The probe recorded no complete history'),
-  fact('checked', 'What the consistency checks found', { says: list(recorded) }),
-  fact('unchecked', "A consistency check couldn't decide", { check: text, says: recorded }),
+  fact('checked', 'What the consistency checks found', { found: list(findingBasisSchema) }),
+  fact('counterexample', 'What is impossible about the history', { violation: violationSchema }),
+  fact('unchecked', "A consistency check couldn't decide", { check: text, found: findingBasisSchema }),
   fact('no-events', 'No event got as far as this', { stage: z.enum(['published', 'acknowledged', 'read']) }),
   fact('event', 'The first event that was lost or overtaken, and who was hit closest to it', { n: number, sentMs: instant, hit: z.object({ targets: list(text), atMs: instant }).optional() }),
   fact('arrived', 'How many acknowledged events arrived', { events: number, of: number }),
@@ -88,7 +90,7 @@ export const recoveryDetails = {
 const heldUp = { targets: list(text), others: number };
 
 export const causeSchema = oneOf('cause', 'What was behind a verdict', [
-  fact('wrong-member', 'An etcd member gave an impossible answer', { says: recorded }),
+  fact('wrong-member', 'An etcd member gave a stale answer', blameSchema.shape),
   fact('etcd-alarm', 'etcd refused writes because of an alarm; `fault` raised it on purpose', { alarm: z.enum(['NOSPACE', 'CORRUPT']), message: recorded, fault: text.optional() }),
   fact('pod-waits', "Pods couldn't start", { targets: list(text), why: recorded }),
   fact('pod-kept', 'Pods that had ended were kept by finalizers', { targets: list(text), finalizers: list(text) }),

@@ -10,13 +10,13 @@ export function judgeConsistent({ probe, window, consistency }: SloInput): Findi
   const { findings, cost } = consistency;
   const [first, ...others] = findings.filter(({ verdict }) => verdict === 'broken');
   if (first) {
-    const measure: Measure = { code: 'violation', says: first.says, others: others.map(({ check }) => check) };
-    return { verdict: 'broken', measure, basis: { code: 'checked', says: [first.counterexample?.says ?? first.says] }, used: 2 + others.length };
+    const measure: Measure = { code: 'violation', found: first.basis, others: others.map(({ check }) => check) };
+    return { verdict: 'broken', measure, basis: first.counterexample ? { code: 'counterexample', violation: first.counterexample.violation } : { code: 'checked', found: [first.basis] }, used: 2 + others.length };
   }
   const measure: Measure = cost ? { code: 'operations', of: cost.operations } : { code: 'nothing' };
   const unknown = findings.find(({ verdict }) => verdict === 'unknown');
-  if (unknown) return undecided(measure, { code: 'unchecked', check: unknown.check, says: unknown.says });
+  if (unknown) return undecided(measure, { code: 'unchecked', check: unknown.check, found: unknown.basis });
   const [unheard] = unheardOf(probe, window);
   if (unheard !== undefined) return undecided(measure, { code: 'no-data', stream: unheard });
-  return { verdict: 'held', measure, basis: { code: 'checked', says: findings.map(({ says }) => says) }, used: 0 };
+  return { verdict: 'held', measure, basis: { code: 'checked', found: findings.map(({ basis }) => basis) }, used: 0 };
 }

@@ -78,7 +78,7 @@ describe('a game day', () => {
     await day.lead();
     assert.equal(day.clock.now() - began, 90_000);
     const counted = day.said.filter((text) => text.startsWith('“Lose one” begins in '));
-    assert.deepEqual(counted.map((text) => text.replace('“Lose one” begins in ', '')), ['90s', '1m', '30s', '10s', '5s', '4s', '3s', '2s', '1s']);
+    assert.deepEqual(counted.map((text) => text.replace('“Lose one” begins in ', '')), ['90 s', '60 s', '30 s', '10 s', '5 s', '4 s', '3 s', '2 s', '1 s']);
   });
 
   it('keeps what is typed during a drill, with its time and the t of the drill; during a pause with its time', async () => {
@@ -95,7 +95,7 @@ describe('a game day', () => {
         note('');
       },
     });
-    day.when(/^\nPause of 10m/, () => day.clock.schedule(day.clock.now() + 60_000, () => day.note('coffee')));
+    day.when(/^\nPause of 10 min/, () => day.clock.schedule(day.clock.now() + 60_000, () => day.note('coffee')));
     const { timeline } = await day.lead();
     assert.deepEqual(timeline.filter(({ kind }) => kind === 'note' || kind === 'fault').map(({ at, text, tMs }) => [at.slice(11, 23), text, tMs]), [
       ['03:04:10.000', 'nothing broken yet', -5_000],
@@ -148,7 +148,7 @@ describe('a game day', () => {
     day.replies = [...go];
     const judged = await day.lead();
     assert.deepEqual([judged.exitCode, judged.drills.map(({ state, mayBeLeft }) => [state, mayBeLeft])], [4, [['run', false], ['run', false]]]);
-    assert.deepEqual(judged.timeline.filter(({ text }) => text === 'nothing is broken any more by “Lose one”').length, 1);
+    assert.deepEqual(judged.timeline.filter(({ text }) => text === 'everything that “Lose one” had left broken is restored').length, 1);
   });
 
   it('stops when a drill is killed by SIGKILL, and names recover', async () => {
@@ -158,7 +158,7 @@ describe('a game day', () => {
     const judged = await day.lead();
     assert.deepEqual([judged.day.outcome, judged.exitCode, judged.drills[0]!.state, judged.drills[1]!.state], ['stopped', 6, 'died', 'not run']);
     assert.match(day.text(), /“Lose one” was killed[\s\S]*firedrill recover run-1/);
-    assert.match(judged.drills[0]!.why, /its process was killed, by SIGKILL/);
+    assert.match(judged.drills[0]!.why, /its process was killed by SIGKILL/);
   });
 
   it('does not ask go or no-go for a drill that the guard refuses, and asks whether to go on', async () => {
@@ -279,7 +279,7 @@ describe('a game day', () => {
     });
 
     it('a drill can be skipped at its question and in its countdown, with who wanted it and why', async () => {
-      day.when(/^“Lose two” begins in 5s/, () => day.note('s: lunch'));
+      day.when(/^“Lose two” begins in 5 s/, () => day.note('s: lunch'));
       const judged = await leads(two, 's: did it last week', 'g');
       assert.deepEqual(states(judged), ['left out', 'left out']);
       assert.deepEqual(judged.drills.map(({ why }) => why), ['left out by Kim: did it last week', 'left out by Kim: lunch']);
@@ -291,13 +291,13 @@ describe('a game day', () => {
       const judged = await leads('countdown: 0s\ndrills: [{ drill: one }]\n', 'note: on-call is late', 'p 2 min 60 s', 'g');
       assert.equal(day.clock.now() - began, 180_000);
       assert.deepEqual(states(judged), ['run']);
-      assert.deepEqual(judged.timeline.filter(({ kind }) => kind === 'note' || kind === 'pause').map(({ text }) => text), ['on-call is late', 'Kim began a pause of 3m', 'the pause ended']);
+      assert.deepEqual(judged.timeline.filter(({ kind }) => kind === 'note' || kind === 'pause').map(({ text }) => text), ['on-call is late', 'Kim began a pause of 3 min', 'the pause ended']);
       assert.equal(day.text().match(/^Go or no-go for “Lose one”\?/gm)?.length, 2);
     });
 
     it('a pause in a countdown begins that anew', async () => {
       let pauses = 0;
-      day.when(/^“Lose one” begins in 5s/, () => {
+      day.when(/^“Lose one” begins in 5 s/, () => {
         if (pauses++ === 0) day.note('pause 1m');
       });
       const began = day.clock.now();
@@ -308,7 +308,7 @@ describe('a game day', () => {
     it('a planned pause shows the time left and what comes next, and is ended by a key', async () => {
       const began = day.clock.now();
       let status = '';
-      day.when(/^\nPause of 15m/, () => day.clock.schedule(day.clock.now() + 61_000, () => {
+      day.when(/^\nPause of 15 min/, () => day.clock.schedule(day.clock.now() + 61_000, () => {
         status = day.status();
         day.note('c: all are back');
       }));
@@ -346,7 +346,7 @@ describe('a game day', () => {
       await day.begin(two);
       day.replies = ['n: the dashboards are red', 'g', '2', '1', 'g: green again'];
       const judged = await day.lead();
-      assert.match(day.text(), /Not run so far:\n {2}1\. Lose one: no-go by Kim: the dashboards are red\nType 1, or only Enter/);
+      assert.match(day.text(), /Not run so far:\n {2}1\. Lose one: no-go by Kim: the dashboards are red\nType 1, or just press Enter/);
       assert.deepEqual(day.done.filter((one) => one.startsWith('run')), ['run two as hash-of-two', 'run one as hash-of-one']);
       assert.deepEqual([judged.exitCode, judged.day.isAnythingLeft, judged.drills[0]!.answers], [0, false, [{ who: 'Kim', go: true, why: 'green again' }]]);
     });
@@ -364,14 +364,14 @@ describe('a game day', () => {
 
   it('that was interrupted in a pause goes on with what was left of it', async () => {
     await day.begin('drills: [{ pause: 10m }]\n');
-    day.when(/^\nPause of 10m/, () => day.clock.schedule(day.clock.now() + 240_000, () => day.note('x')));
+    day.when(/^\nPause of 10 min/, () => day.clock.schedule(day.clock.now() + 240_000, () => day.note('x')));
     await day.lead();
     await day.clock.advance(3_600_000);
     const began = day.clock.now();
     const judged = await day.lead();
     assert.equal(day.clock.now() - began, 360_000);
-    assert.match(day.text(), /The pause of 10m goes on: 6:00 left; next, at \d\d:\d\d UTC: the end of the day/);
-    assert.ok(judged.timeline.some(({ text }) => text === 'the pause went on, with 6:00 of 10m left'));
+    assert.match(day.text(), /The pause of 10 min resumes: 6:00 left; next, at \d\d:\d\d UTC: the end of the day/);
+    assert.ok(judged.timeline.some(({ text }) => text === 'the pause resumed, with 6:00 of 10 min left'));
   });
 
   describe('that is interrupted by Ctrl-C', () => {
@@ -394,7 +394,7 @@ describe('a game day', () => {
     it('at a countdown: the drill is not begun', async () => {
       await day.begin(`countdown: 60s\n${two}`);
       day.replies = [...go];
-      day.when(/begins in 30s/, press);
+      day.when(/begins in 30 s/, press);
       isOver(await day.lead(), ['not run', 'not run']);
       assert.deepEqual(day.done, ['look one']);
     });
@@ -464,10 +464,10 @@ describe('a game day', () => {
       const judged = await day.lead();
       assert.deepEqual(day.done.slice(-2), ['look two', 'run two as hash-of-two']);
       assert.deepEqual(judged.drills.map(({ state, runId }) => [state, runId]), [['died', 'run-1'], ['run', 'run-2']]);
-      assert.match(day.text(), /Nothing is broken any more by run run-1/);
+      assert.match(day.text(), /Everything that run run-1 had left broken is restored/);
       assert.doesNotMatch(day.text(), /may still be broken/);
       assert.equal(judged.exitCode, 4);
-      assert.equal(judged.day.outcomeReason, 'nothing is left to do, but “Lose one” was cut off, and nobody watched to the end');
+      assert.equal(judged.day.outcomeReason, 'nothing is left to do, but “Lose one” was cut off and not watched to the end');
     });
   });
 });

@@ -8,10 +8,11 @@ import type { DrillEnd, DrillEvents, DrillRunner, Look } from '../../../cli/game
 import { dayVersion, type DayRun } from '../../../runner/campaigns/gameday/day.ts';
 import { openDay, readDay } from '../../../runner/campaigns/gameday/day-file.ts';
 import { planDay } from '../../../runner/campaigns/gameday/draw.ts';
-import { judgeDay, type JudgedDay } from '../../../runner/campaigns/gameday/judge-day.ts';
+import type { JudgedDay } from '../../../runner/campaigns/gameday/judge-day.ts';
 import { createMask } from '../../../runner/core/mask.ts';
 import type { Entry, EntryBodies, EntryType } from '../../../runner/journal/journal.ts';
 import { loadGameday } from '../../../scenarios/gameday.ts';
+import { judgeDay } from '../../judged.ts';
 import { simulatedClock, type SimulatedClock } from '../../runner/simulated-clock.ts';
 import { sampleEnvironment } from '../../runner/sample-platform.ts';
 import { sampleScenario } from '../../runner/sample-scenario.ts';

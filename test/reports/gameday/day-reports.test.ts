@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { dayHtml } from '../../../reports/gameday/html.ts';
 import { dayMarkdown } from '../../../reports/gameday/markdown.ts';
 import { keptFrom } from '../../../reports/words/day.ts';
-import { judgeDay } from '../../../runner/campaigns/gameday/judge-day.ts';
+import { judgeDay } from '../../judged.ts';
 import { hostileTexts } from '../any-run.ts';
 import { DayBuilder, sampleDay } from './sample-day.ts';
 
@@ -30,7 +30,7 @@ describe('the report of a game day', () => {
         assert.match(text, /10:00:20 ?\s*Kim: go/);
         assert.match(text, /10:00:25\s*Sam: go: all green/);
         assert.match(text, /10:01:30\s*The first fault of “The autumn game day”: the graphs dip[\s\S]*10:01:35\s*Note, 5 s after the first fault: the graphs dip/);
-        assert.match(text, /A pause of 15m began/);
+        assert.match(text, /A pause of 15 min began/);
       });
 
       it('of a day that was killed says so, and that something may still be broken', () => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { lacksOf, lackText, newLacks } from '../../../runner/campaigns/health.ts';
+import { lackText } from '../../../reports/words/gate.ts';
+import { lacksOf, newLacks } from '../../../runner/campaigns/health.ts';
 import type { Group, Inventory } from '../../../runner/core/inventory.ts';
 import { samplePlatform } from '../sample-platform.ts';
 

@@ -1,19 +1,21 @@
 import assert from 'node:assert/strict';
+import { findingInWords } from '../../../reports/words/findings.ts';
 import type { WatchEvent } from '../../../runner/platform/clients/etcd-data.ts';
 import { EtcdHistory } from '../../../runner/consistency/etcd-history.ts';
 import { checkEtcd } from '../../../runner/consistency/etcd/check.ts';
 import type { HistoryRecord, OperationRecord } from '../../../runner/consistency/records.ts';
-import { noLimit, type CheckName, type Finding } from '../../../runner/consistency/verdict.ts';
+import { noLimit, type CheckName } from '../../../runner/consistency/verdict.ts';
+import type { JudgedFinding } from '../../../runner/judging/judged-run.ts';
 
-function findings(records: readonly HistoryRecord[]): Map<CheckName, Finding> {
+function findings(records: readonly HistoryRecord[]): Map<CheckName, JudgedFinding> {
   const history = new EtcdHistory({ members: ['m0', 'm1', 'm2'] });
   for (const [index, record] of records.entries()) history.add(record, index + 2);
   history.close();
-  return new Map(checkEtcd(history, noLimit).map((finding) => [finding.check, finding]));
+  return new Map(checkEtcd(history, noLimit).map((finding) => [finding.check, findingInWords(finding)]));
 }
 
 /** The finding of one check, when the others have nothing to say against the history. */
-function onlyBroken(check: CheckName, records: readonly HistoryRecord[]): Finding {
+function onlyBroken(check: CheckName, records: readonly HistoryRecord[]): JudgedFinding {
   const all = findings(records);
   assert.deepEqual([...all.values()].filter(({ verdict }) => verdict === 'broken').map((finding) => finding.check), [check]);
   return all.get(check)!;
@@ -52,25 +54,25 @@ describe('all that is checked of a history of etcd', () => {
 
   describe('a watch is broken that', () => {
     const cases: readonly [string, HistoryRecord[], RegExp][] = [
-      ['skips a revision', [opened('w0'), watched('w0', ofX, ofZ)], /says nothing of put a = y/],
-      ['tells of one twice', [opened('w0'), watched('w0', ofX), watched('w0', ofX)], /again/],
-      ['goes back', [opened('w0'), watched('w0', ofX, ofZ), watched('w0', ofY)], /after 4/],
+      ['skips a revision', [opened('w0'), watched('w0', ofX, ofZ)], /skipped revision 3: “put a = y/],
+      ['tells of one twice', [opened('w0'), watched('w0', ofX), watched('w0', ofX)], /twice/],
+      ['goes back', [opened('w0'), watched('w0', ofX, ofZ), watched('w0', ofY)], /after revision 4/],
       ['tells what was not written', [opened('w0'), watched('w0', ofX, ['put', 'a', 'ghost', 3, 2, 2], ofZ)], /ghost/],
       ['tells what nobody did', [opened('w0'), watched('w0', ofX, ofY, ofZ, ['delete', 'a', 5])], /nobody did/],
       ['tells another story than another watch', [opened('w0'), watched('w0', ofX), opened('w1'), watched('w1', ['put', 'a', 'x', 2, 2, 5])], /watch w1/],
-      ['is silent about the last of what its progress covers', [opened('w0'), watched('w0', ofX, ofY), { watch: 'w0', m: 'w0', t: 60, r: 9 }], /says nothing of put b/],
+      ['is silent about the last of what its progress covers', [opened('w0'), watched('w0', ofX, ofY), { watch: 'w0', m: 'w0', t: 60, r: 9 }], /skipped revision 4: “put b/],
     ];
     for (const [what, records, says] of cases) it(what, () => assert.match(onlyBroken('watch', [...written, ...records]).counterexample!.says, says));
 
     it('tells of half a transaction', () => {
       const txn: OperationRecord = { c: 0, t: [0, 1], op: 'txn', compare: [], success: [['put', 'a', 'x'], ['put', 'b', 'x']], succeeded: true, responses: [null, null], r: 2 };
-      assert.match(onlyBroken('watch', [txn, opened('w0'), watched('w0', ofX)]).counterexample!.says, /a part of revision 2/);
+      assert.match(onlyBroken('watch', [txn, opened('w0'), watched('w0', ofX)]).counterexample!.says, /only part of revision 2/);
     });
 
     it('skips what only a read and another watch know of', () => {
       const lost: OperationRecord = { c: 1, t: [2, null], op: 'put', k: 'c', v: 'l', is: 'ambiguous' };
       const records = [x, lost, opened('w0'), watched('w0', ofX, ['put', 'c', 'l', 3, 3, 1], ofZ), opened('w1'), watched('w1', ofX, ofZ), { ...z, r: 4 }];
-      assert.match(onlyBroken('watch', records).counterexample!.says, /w1 (skipped revision 3|says nothing of put c)/);
+      assert.match(onlyBroken('watch', records).counterexample!.says, /w1 skipped revision 3: “put c/);
     });
   });
 
@@ -81,7 +83,7 @@ describe('all that is checked of a history of etcd', () => {
     const resumed: HistoryRecord[] = [{ watch: 'w0', m: 'w0', t: 8, from: 4 }, watched('w0', ofLater)];
     const other: HistoryRecord[] = [opened('w1'), watched('w1', ofX, ofY, ['delete', 'a', 4], ofLater)];
     for (const records of [[x, y, gone, later, ...resumed], [x, y, gone, later, ...resumed, ...other]]) {
-      assert.match(onlyBroken('watch', records).counterexample!.says, /^watch w0 (says nothing of|skipped revision 4).*; etcd before 3\.4\.34 and 3\.5\.16 loses a deletion at the very revision/);
+      assert.match(onlyBroken('watch', records).counterexample!.says, /^watch w0 skipped revision 4.*; etcd before 3\.4\.34 and 3\.5\.16 loses a deletion at exactly the revision/);
     }
     const earlier: HistoryRecord[] = [opened('w0'), watched('w0', ofX, ofY, ofLater)];
     assert.doesNotMatch(onlyBroken('watch', [x, y, gone, later, ...earlier]).counterexample!.says, /etcd before/);
@@ -95,7 +97,7 @@ describe('all that is checked of a history of etcd', () => {
   it('an acknowledged write that is gone is told by itself', () => {
     const found = findings([x, y, { c: 1, t: [8, 9], op: 'range', k: 'a', end: 'z', rows: [['a', 'x', 2, 2, 1]], r: 9 }]);
     assert.equal(found.get('durability')!.verdict, 'broken');
-    assert.match(found.get('durability')!.counterexample!.says, /put a = y at revision 3.* what is there is older/);
+    assert.match(found.get('durability')!.counterexample!.says, /put a = y at revision 3.* found an older value/);
     assert.equal(found.get('linearizability')!.verdict, 'broken');
   });
 
@@ -120,10 +122,10 @@ describe('all that is checked of a history of etcd', () => {
     const grant: OperationRecord = { c: 0, t: [0, 1], op: 'grant', lease: 'l', ttl: 10, r: 1 };
     const attach: OperationRecord = { c: 0, t: [2, 3], op: 'put', k: 'a', v: 'x', lease: 'l', r: 2 };
     const gone = (atMs: number): OperationRecord => ({ c: 1, t: [atMs, atMs + 1], op: 'get', k: 'a', kv: null, r: 3 });
-    it('that ends before its time is told', () => assert.match(onlyBroken('leases', [grant, attach, gone(5_000)]).counterexample!.says, /lease l was to live until 10000 ms/));
+    it('that ends before its time is told', () => assert.match(onlyBroken('leases', [grant, attach, gone(5_000)]).counterexample!.says, /lease l was valid until at least 10000 ms/));
     it('may end when it is over', () => {
       const { verdict, says } = findings([grant, attach, gone(10_000)]).get('leases')!;
-      assert.deepEqual([verdict, says], ['held', 'one lease, and 1 read of keys that were gone: none ended before its time']);
+      assert.deepEqual([verdict, says], ['held', 'no lease expired early (1 lease, 1 read of keys that were gone)']);
     });
     it('lives on when it is kept alive', () => onlyBroken('leases', [grant, attach, { c: 0, t: [6_000, 6_001], op: 'keepalive', lease: 'l', ttl: 10, r: 2 }, gone(15_000)]));
     it('may be revoked', () => assert.equal(findings([grant, attach, { c: 0, t: [4, 5], op: 'revoke', lease: 'l', r: 3 }, gone(5_000)]).get('leases')!.verdict, 'held'));

@@ -166,7 +166,7 @@ describe('the formats of histories', () => {
           assert.ok(found.kind === 'plain');
           const { verdict, counterexample } = judgePlain(found.operations, found.usual, noLimit);
           assert.equal(verdict, loses ? 'broken' : 'held', `seed ${seed}`);
-          if (loses) assert.ok(counterexample!.operations.some((operation) => operation.text === `append of ${lost}`), counterexample!.says);
+          if (loses) assert.ok(counterexample!.operations.some((operation) => operation.text === `append of ${lost}`), JSON.stringify(counterexample));
         }
       }
     });

@@ -29,7 +29,7 @@ describe('a fault that can be undone', () => {
       assert.equal(undone!.fault, 'f');
       assert.equal(Math.round((undone!.t - injected!.t) / 100), endsMs / 100);
       assert.deepEqual(service.log, ['inject f', 'undo f', 'kill', 'close']);
-      assert.match(of('note').map(({ text }) => text).join('\n'), /fault f has lasted \S+, the longest that is allowed: it is undone/);
+      assert.match(of('note').map(({ text }) => text).join('\n'), /fault f has reached its time limit of \d+ s and is being undone/);
     });
   }
 

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { journalWords } from '../../../reports/words/journal.ts';
 import { watchCluster } from '../../../runner/platform/clients/kubernetes-watches.ts';
 import { followCluster } from '../../../runner/execution/follow-cluster.ts';
 import type { Milestone } from '../../../runner/journal/journal.ts';
@@ -16,7 +17,7 @@ async function setUp({ planned = [web1] as Target[], down = false } = {}) {
   const cluster = watchCluster({ api: async () => api, clock, note: (text) => notes.push(text) });
   if (down) api.down = refused();
   const unfollow = await clock.until(
-    followCluster({ cluster, clock, planned, hit: () => hits, milestone: (one) => milestones.push(one), note: (text) => notes.push(text) }),
+    followCluster({ cluster, clock, planned, hit: () => hits, milestone: (one) => milestones.push(one), note: (fact) => notes.push(journalWords.note(fact)) }),
   );
   await clock.advance(50);
   const told = (): string[] => milestones.map(({ facet, subject, state }) => `${facet} ${subject} ${state}`);
@@ -145,7 +146,7 @@ describe('the history of a cluster', () => {
 
   it('says when it cannot follow, and lets the run go on', async () => {
     const { notes, close } = await setUp({ down: true });
-    assert.match(notes.join(), /what was hit can't be followed on Kubernetes: .*ECONNREFUSED/);
+    assert.match(notes.join(), /the targets in Kubernetes can't be watched: .*ECONNREFUSED/);
     await close();
   });
 });

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { journalWords } from '../../../reports/words/journal.ts';
 import { realClock } from '../../../runner/core/clock.ts';
 import type { Cluster, Pod, Target } from '../../../runner/core/index.ts';
 import { createMask } from '../../../runner/core/mask.ts';
@@ -17,12 +18,12 @@ const failed = { status: { conditions: [{ type: 'Failed', status: 'True', reason
 async function look(hit: Target, find: () => unknown): Promise<{ missing: string[]; notes: string[] }> {
   const notes: string[] = [];
   const kubernetes = async (): Promise<KubernetesClient> => ({ find: async () => find() }) as unknown as KubernetesClient;
-  return { missing: await failedJobs([hit], cluster, { kubernetes }, new AbortController().signal, (text) => void notes.push(text)), notes };
+  return { missing: (await failedJobs([hit], cluster, { kubernetes }, new AbortController().signal, (fact) => void notes.push(journalWords.note(fact)))).map(journalWords.absence), notes };
 }
 
 describe('a Job that has lost a pod', () => {
   it('is named once it has given up, also where the pod went with its machine', async () => {
-    for (const hit of [pod, machine]) assert.deepEqual((await look(hit, () => failed)).missing, ['job/export in shop has failed for good (BackoffLimitExceeded), and has to be created again']);
+    for (const hit of [pod, machine]) assert.deepEqual((await look(hit, () => failed)).missing, ['job/export in shop has failed permanently (BackoffLimitExceeded) and has to be created again']);
   });
 
   it('is not missed while it goes on, or once it is gone', async () => {
@@ -46,7 +47,7 @@ describe('the instance refresh of a group that was hit', () => {
     const world = connect(environmentSchema.parse({ name: 'x', aws }), { version: '0', clock: realClock, mask: createMask() });
     const notes: string[] = [];
     try {
-      return { missing: await failedRefreshes([machine, pod], Date.parse(runBegan), world, new AbortController().signal, (text) => void notes.push(text)), notes };
+      return { missing: (await failedRefreshes([machine, pod], Date.parse(runBegan), world, new AbortController().signal, (fact) => void notes.push(journalWords.note(fact)))).map(journalWords.absence), notes };
     } finally {
       await world.close();
       await server.close();

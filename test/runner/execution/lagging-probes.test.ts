@@ -54,7 +54,7 @@ describe('a run with a probe that lags', () => {
   it('is ended by the alarm, and undoes the fault', async () => {
     const { outcome, log, of } = await drill(30 * minuteMs, [minuteMs, 0], { abort: [{ probe: 'p', badFor: 1 }] });
     assert.deepEqual([outcome, log], ['aborted', ['inject f', 'undo f']]);
-    assert.match(of('abort')[0]!.reason, /alarm errors is firing$/);
+    assert.match(of('abort')[0]!.reason, /^checks failed \(probe p: alarm errors is firing\)$/);
   });
 
   for (const lagsMs of [[0, 0], [0, mostLagMs], [mostLagMs, 0], [mostLagMs, mostLagMs]] as const) {

@@ -26,7 +26,7 @@ describe('a drill without faults of its own', () => {
     assert.ok(run.run.endMs >= 3_600_000, `${run.run.endMs} ms`);
     const { min, max } = run.slos[0]!.times![0]!.length;
     assert.ok(min <= 4_000 && max >= 4_000 && max - min < 500, `${min} to ${max} ms`);
-    assert.deepEqual({ ...run.measured, toMs: 0 }, { of: 'others', says: 'nothing is broken by firedrill: it measures for 1h while others work', fromMs: 0, toMs: 0 });
+    assert.deepEqual({ ...run.measured, toMs: 0 }, { of: 'others', says: 'nothing is broken by firedrill: it measures for 1 h while others work', fromMs: 0, toMs: 0 });
     assert.match(run.verdict.headline, /^Held: The platform was watched for .* Probe p was failing for 4/);
   });
 
@@ -44,7 +44,7 @@ describe('a drill without faults of its own', () => {
         },
       });
       assert.equal(outcome, 'finished');
-      assert.match(of('run.ended')[0]!.reason, exitCode === 0 ? /SIGINT.*every probe was good then/ : /SIGINT.*down then: p is bad: broken/);
+      assert.match(of('run.ended')[0]!.reason, exitCode === 0 ? /SIGINT.*with every probe good/ : /SIGINT.*still failing \(probe p: broken\)/);
       assert.equal(judge(entries).verdict.exitCode, exitCode);
     });
   }

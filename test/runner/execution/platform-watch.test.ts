@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { journalWords } from '../../../reports/words/journal.ts';
 import { environmentSchema } from '../../../runner/environment/environment.ts';
 import { ExpectedError } from '../../../runner/core/errors.ts';
 import type { Target } from '../../../runner/core/plan.ts';
@@ -27,7 +28,7 @@ async function setUp() {
     dns: async () => ({ addresses: async () => [] }),
   } as unknown as World;
   const start = () =>
-    clock.until(watchPlatform({ world, clock, hit: () => hits, milestone: () => {}, note: (text) => notes.push(text) }));
+    clock.until(watchPlatform({ world, clock, hit: () => hits, milestone: () => {}, note: (fact) => notes.push(journalWords.note(fact)) }));
   return {
     clock,
     calls,

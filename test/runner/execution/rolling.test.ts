@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { tmpdir } from 'node:os';
+import { journalWords } from '../../../reports/words/journal.ts';
 import { createMask } from '../../../runner/core/mask.ts';
 import type { Target } from '../../../runner/core/plan.ts';
 import { run } from '../../../runner/execution/run.ts';
@@ -52,7 +53,7 @@ async function roll(heals: () => boolean, { environment = {}, probes = {} }: { e
   const openSink = async () => ({ write: async (text: string) => void written.push(text), sync: async () => {}, close: async () => {} });
   const journal = await openJournal({ folder: tmpdir(), clock, mask: createMask(), openSink });
   const outcome = await clock.until(
-    run({ ...prepared, scenario, source: 'd', world, kinds, seed: 1, id: 'r', journal, clock, versions: { firedrill: '0', node: '0' }, command: 'c', interrupt: new AbortController().signal }),
+    run({ ...prepared, scenario, source: 'd', world, kinds, seed: 1, id: 'r', journal, words: journalWords, clock, versions: { firedrill: '0', node: '0' }, command: 'c', interrupt: new AbortController().signal }),
   );
   await journal.close();
   return { outcome, service, entries: parseJournal(written.join(''), 'journal') };
@@ -77,7 +78,7 @@ describe('a rolling fault', () => {
     const { service, entries } = await roll(() => true, { environment: { walls: { w: { from: {}, hosts: ['b'], ports: 1 } } }, probes: { separated } });
     assert.equal(service.log.filter((line) => line.startsWith('kill')).length, 1);
     const ended = entries.find((entry) => entry.type === 'run.ended');
-    assert.match(ended?.type === 'run.ended' ? ended.reason : '', /a wall is open, so nothing more is broken: wall w is bad: a reached b/);
+    assert.match(ended?.type === 'run.ended' ? ended.reason : '', /a wall was breached, so no more targets were hit: .*\(wall w: a reached b\)/);
   });
 
   it('breaks nothing more when one does not come back', async () => {
@@ -85,7 +86,7 @@ describe('a rolling fault', () => {
     assert.equal(outcome, 'failed');
     assert.equal(service.log.filter((line) => line.startsWith('kill')).length, 1);
     const ended = entries.find((entry) => entry.type === 'run.ended');
-    assert.match(ended?.type === 'run.ended' ? ended.reason : '', /not healthy again within 20s, so nothing more is broken: p is bad: broken/);
+    assert.match(ended?.type === 'run.ended' ? ended.reason : '', /hadn't recovered after 20 s, so no more targets were hit: .*\(probe p: broken\)/);
   });
 
   it('of all nine members takes one at a time from quorum, and is refused where it could not be undone', async () => {

@@ -29,7 +29,7 @@ describe('a run', () => {
     service.answer = () => ({ value: 'bad', why: 'it was broken before' });
     const { outcome, of } = await runDrill(service, {});
     assert.equal(outcome, 'no-baseline');
-    assert.match(of('run.ended')[0]!.reason, /no steady state of 1s within 5s: p is bad: it was broken before/);
+    assert.match(of('run.ended')[0]!.reason, /no steady state of 1 s within 5 s: checks failed \(probe p: it was broken before\)/);
     assert.deepEqual(service.log, ['close']);
   });
 
@@ -43,7 +43,7 @@ describe('a run', () => {
         clock.schedule(clock.now() + 100, holdUp);
       },
     });
-    assert.match(of('run.ended')[0]!.reason, /^no steady state of 1s within 5s: firedrill itself got no processor time for 4\.\d+ s of 5\.\d+ s: its machine is too busy$/);
+    assert.match(of('run.ended')[0]!.reason, /^no steady state of 1 s within 5 s: firedrill itself got no CPU time for 4\.\d+ s of 5\.\d+ s, as its machine is too busy$/);
   });
 
   it('does not take an unknown for a good baseline', async () => {
@@ -94,7 +94,7 @@ describe('a run', () => {
       { during: (clock) => void clock.schedule(clock.now() + 1_200, () => service.broken.add('for good')) },
     );
     assert.equal(outcome, 'finished');
-    assert.match(of('run.ended')[0]!.reason, /recovery timeout of 10s was over: p is bad: broken/);
+    assert.match(of('run.ended')[0]!.reason, /recovery timeout of 10 s ran out: checks were still failing \(probe p: broken\)/);
   });
 
   it('does not wait for what is lost for good, says so, and the SLO on it is broken', async () => {
@@ -109,7 +109,7 @@ describe('a run', () => {
     );
     assert.equal(outcome, 'finished');
     const [ended] = of('run.ended');
-    assert.equal(ended!.reason, 'p is bad: entry 3 is missing: lost for good, and not waited for; all else was good again');
+    assert.equal(ended!.reason, 'something was permanently lost, and everything else recovered: checks were still failing (probe p: entry 3 is missing)');
     assert.ok(ended!.t < 30_000, `ended after ${ended!.t} ms`);
     const { verdict } = judge(entries);
     assert.equal(verdict.value, 'broken');
@@ -122,7 +122,8 @@ describe('a run', () => {
       abort: [{ probe: 'p', badFor: 4_000 }],
     });
     assert.equal(outcome, 'aborted');
-    assert.match(of('abort')[0]!.reason, /p was bad for 4s: broken/);
+    assert.equal(of('abort')[0]!.reason, 'checks failed for 4 s (probe p: broken)');
+    assert.partialDeepStrictEqual(of('run.ended')[0]!.because, { code: 'stop-condition', badForMs: 4_000, trouble: { stream: 'p', value: 'bad', why: 'broken' } });
     assert.ok(of('fault.undone')[0]!.t - of('fault.injected')[0]!.t < 5_000);
     assert.deepEqual(service.log, ['inject f', 'undo f', 'close']);
   });
@@ -230,7 +231,7 @@ describe('a run', () => {
     const { outcome, of } = await runDrill(service, {}, { environment: { protected: true }, allowProtected: 'staging' });
     assert.equal(outcome, 'finished');
     assert.equal(of('run.started')[0]!.allowProtected, 'staging');
-    assert.match(of('note')[0]!.text, /^environment staging may be broken because --allow-protected was typed; .*typed each time$/);
+    assert.match(of('note')[0]!.text, /^environment staging is protected, and --allow-protected was given; .*typed each time$/);
     assert.equal((await runDrill(service, {})).of('run.started')[0]!.allowProtected, undefined);
   });
 

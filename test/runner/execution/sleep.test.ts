@@ -24,7 +24,7 @@ describe('a run whose machine sleeps', () => {
       const ran = await runDrill(service, { faults: [...faults], slos, recovery: { timeout: 30 * minute, stableFor: 1_000 } }, { environment, ...during((clock) => clock.suspend(15 * minute)) });
       assert.ok(lasted(ran) < 16 * minute, `${lasted(ran)} ms`);
       assert.equal(service.broken.size, 0);
-      assert.match(ran.of('note').map(({ text }) => text).join('\n'), /^the machine of firedrill slept for 15m: what happened meanwhile is unknown/m);
+      assert.match(ran.of('note').map(({ text }) => text).join('\n'), /^firedrill's machine slept for 15 min: nothing is known about that time/m);
       assert.equal(judge(ran.entries).verdict.value, 'inconclusive');
     });
 
@@ -34,7 +34,7 @@ describe('a run whose machine sleeps', () => {
       assert.ok(Math.abs(undone - injected - 5 * minute) < 1_000, `${undone - injected} ms`);
       const { run } = judge(ran.entries);
       assert.ok(Math.abs(Date.parse(run.endedAt) - Date.parse(run.startedAt) - (run.endMs - run.startMs)) < 10, run.endedAt);
-      assert.equal(ran.of('note').filter(({ text }) => text.startsWith("the clock of firedrill's machine was set ahead by 1h: durations are not affected")).length, 1);
+      assert.equal(ran.of('note').filter(({ text }) => text.startsWith("the clock of firedrill's machine was set ahead by 1 h: durations are not affected")).length, 1);
     });
   }
 
@@ -44,7 +44,7 @@ describe('a run whose machine sleeps', () => {
       { faults: [{ id: 'f', kind: 'stop', for: 1_000 }], slos, recovery: { timeout: 5 * minute, stableFor: 2 * minute } },
       during((clock) => clock.suspend(60 * minute)),
     );
-    assert.match(ran.of('run.ended')[0]!.reason, /^the recovery timeout of 5m was over/);
+    assert.match(ran.of('run.ended')[0]!.reason, /^the recovery timeout of 5 min ran out/);
     assert.notEqual(judge(ran.entries).verdict.value, 'held');
   });
 });

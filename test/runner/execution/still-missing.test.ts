@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { absenceInWords } from '../../../reports/words/endings.ts';
 import type { Group, Inventory } from '../../../runner/core/inventory.ts';
 import type { Target } from '../../../runner/core/plan.ts';
 import { stillMissing } from '../../../runner/execution/still-missing.ts';
@@ -32,6 +33,6 @@ describe('what was hit', () => {
     ['is not missed where as many were down before', [pod], { pods: 2 }, [], { pods: 2 }],
     ['is not missed where no workload makes it anew', [{ ...pod, workload: undefined }], { pods: 2 }, []],
   ] as [string, Target[], object, string[], object?][]) {
-    it(what, () => assert.deepEqual(stillMissing(hit, platform(before ?? {}), platform(now)), missing));
+    it(what, () => assert.deepEqual(stillMissing(hit, platform(before ?? {}), platform(now)).map(absenceInWords), missing));
   }
 });

@@ -57,7 +57,7 @@ describe('the walls of an environment', () => {
   it('end the run at once where the drill stops on them', async () => {
     const { verdict, run, service } = await drillBeside(({ broken }) => (broken.size > 0 ? through : { value: 'good' }), [{ probe: 'wall vault', badFor: 1 }]);
     assert.deepEqual([run.outcome, verdict.exitCode], ['aborted', 5]);
-    assert.match(verdict.headline, /^Breach: web-1 reached vault-1 on port 5432 at .* after the first fault\. Aborted: wall vault was bad for 1ms: web-1 reached vault-1 on port 5432\. All faults were undone/);
+    assert.match(verdict.headline, /^Breach: web-1 reached vault-1 on port 5432 at .* after the first fault\. Aborted: connections got through \(wall vault: web-1 reached vault-1 on port 5432\)\. All faults were undone/);
     assert.deepEqual(service.log, ['inject f', 'undo f', 'close']);
     assert.ok(run.endMs < 20_000, `${run.endMs} ms, of a fault that lasts 40 s`);
   });

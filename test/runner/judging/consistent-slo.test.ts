@@ -46,7 +46,7 @@ describe('an SLO that etcd does not lie', () => {
   it('names the member that has answered from the past, in the headline as well', () => {
     const stale: HistoryRecord = { c: 1, m: 'b', t: [6, 7], op: 'get', k: 'x', kv: null, r: 1 };
     const { slo, run } = judged([...honest, stale]);
-    const cause = 'b answered from the past: get x → nothing at revision 1';
+    const cause = 'member b answered from the past: get x → nothing at revision 1';
     assert.equal(slo.cause, cause);
     assert.ok(run.verdict.headline.includes(cause), run.verdict.headline);
   });

@@ -62,7 +62,7 @@ describe('notifications', () => {
     assert.deepEqual(heard.map(({ about }) => about), ['start', 'verdict']);
     assert.deepEqual(Object.keys(heard[1]!), ['version', 'id', 'about', 'at', 'run', 'says', 'verdict']);
     assert.deepEqual(heard[1]!['verdict'], {
-      value: 'held', exitCode: 0, command: 'firedrill run etcd-zone-plus-one --seed 42',
+      value: 'held', exitCode: 0, headline: heard[1]!['says'], command: 'firedrill run etcd-zone-plus-one --seed 42',
       figure: { of: 'writes are back within 5 s', measured: 'none longer than 40 ms' },
       slos: [{ name: 'writes are back within 5 s', verdict: 'held', objective: 'longest outage at most 5 s', measured: 'none longer than 40 ms' }],
     });
@@ -123,7 +123,7 @@ describe('notifications', () => {
   });
 
   for (const [what, answer, says] of [
-    ['nobody answers', never, /^webhook ops: no answer within 5000 ms$|^given up 5 s after/],
+    ['nobody answers', never, /^webhook ops: no answer within 5000 ms$|^given up after/],
     ['the connection is refused', async () => Promise.reject(new Error('connect ECONNREFUSED 127.0.0.1:1')), /^connect ECONNREFUSED/],
     ['it is refused', async () => 403, /^it answers 403$/],
     ['it is redirected', async () => 302, /^it answers 302$/],

@@ -42,7 +42,7 @@ describe('etcd-consistency', () => {
     assert.equal(context.lefts[0]!.cleaned, true);
     const read = await readHistory(path, 'auto', noLimit);
     assert.ok(read.kind === 'etcd');
-    for (const { check, verdict, says } of checkEtcd(read.history, noLimit)) assert.equal(verdict, 'held', `${check}: ${says}`);
+    for (const { check, verdict, basis } of checkEtcd(read.history, noLimit)) assert.equal(verdict, 'held', `${check}: ${basis.code}`);
   });
 
   it('is bad while nothing is answered, and good again afterwards', async () => {

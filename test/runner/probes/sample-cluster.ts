@@ -1,3 +1,4 @@
+import { journalWords } from '../../../reports/words/journal.ts';
 import { watchCluster } from '../../../runner/platform/clients/kubernetes-watches.ts';
 import { environmentSchema } from '../../../runner/environment/environment.ts';
 import { PodAsker } from '../../../runner/execution/ask-pods.ts';
@@ -95,7 +96,7 @@ export async function openOnCluster<P extends object>(probe: Probe<P>, spec: { s
   const kubernetes = watchCluster({ api: async () => api, clock, note: (text) => context.notes.push(text) });
   const heartbeats = listening && (await clock.until(followHeartbeats(kubernetes, clock)));
   const client = { ask: async ({ name }: AskablePod) => (listening?.silent.has(name) ? ('silent' as const) : ('answers' as const)), hasProxy: async () => false };
-  const answers = listening && new PodAsker({ client, clock, nodes: await clock.until(kubernetes.list({ collection: 'nodes' })), planned: [], note: (text) => context.notes.push(text) });
+  const answers = listening && new PodAsker({ client, clock, nodes: await clock.until(kubernetes.list({ collection: 'nodes' })), planned: [], note: (fact) => context.notes.push(journalWords.note(fact)) });
   const sample = { ...sampleContext(clock, { kubernetes, timeoutMs }), heartbeats, answers };
   const environment = environmentSchema.parse({ name: 'sample', kubernetes: { kubeconfig: '/k', context: 'c', namespaces: ['shop'] } });
   const context = { ...sample, world: { environment, kubernetes: async () => ({ connection: api }), ...world } as unknown as World };

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { journalWords } from '../../../reports/words/journal.ts';
 import { PodAsker } from '../../../runner/execution/ask-pods.ts';
 import type { HitTarget } from '../../../runner/kinds/strikes.ts';
 import type { RegisteredTarget } from '../../../runner/platform/clients/load-balancing.ts';
@@ -37,7 +38,7 @@ async function setUp({ first = 'i-1', silent, ...spec }: SetUp = {}) {
   const platform: PlatformWatch = { latest: () => view, next: async () => view, nextVolumes: async () => [], activities: () => [], close: async () => {} };
   const sample = sampleContext(clock, { platform });
   const ask = async ({ address }: AskablePod) => (silent!.has(address) ? ('silent' as const) : ('answers' as const));
-  const answers = silent && new PodAsker({ client: { ask, hasProxy: async () => true }, clock, nodes: [], planned: [], note: (text) => sample.notes.push(text) });
+  const answers = silent && new PodAsker({ client: { ask, hasProxy: async () => true }, clock, nodes: [], planned: [], note: (fact) => sample.notes.push(journalWords.note(fact)) });
   const context = { ...sample, world: aws.world(), answers };
   const probe = await targetsHealthy.open({ kind: 'targets-healthy', ...spec }, context);
   const [web] = aws.targetGroups;

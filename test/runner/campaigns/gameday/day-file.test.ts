@@ -3,10 +3,10 @@ import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { openDay, readDay } from '../../../../runner/campaigns/gameday/day-file.ts';
-import { judgeDay } from '../../../../runner/campaigns/gameday/judge-day.ts';
 import { isAnythingLeft, pauseLeftMs, progressOf } from '../../../../runner/campaigns/gameday/progress.ts';
 import { createMask } from '../../../../runner/core/mask.ts';
 import { verifyRun } from '../../../../runner/journal/verify-run.ts';
+import { judgeDay } from '../../../judged.ts';
 import { DayBuilder, sampleDay } from '../../../reports/gameday/sample-day.ts';
 import { simulatedClock } from '../../simulated-clock.ts';
 

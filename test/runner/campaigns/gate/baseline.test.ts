@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { gateInWords, notComparedInWords } from '../../../../reports/words/gate.ts';
 import { drillBaseline, parseBaseline, printBaseline, rounded, samplesOf, stepOf, type Baseline } from '../../../../runner/campaigns/gate/baseline.ts';
 import { compareWith, requireEnoughRuns } from '../../../../runner/campaigns/gate/compare.ts';
 import { conclude } from '../../../../runner/campaigns/gate/conclude.ts';
@@ -16,7 +17,7 @@ const runsAt = (baseMs: number, count = 10) => spread.slice(0, count).map((more)
 const baselineOf = (baseMs: number, count = 10): Baseline => ({ schemaVersion: 1, drills: { zone: drillBaseline(runsAt(baseMs, count), 'm') } });
 const zone = gateDrill('zone', { repeat: 10 });
 const ended = (baseMs: number, drill = zone) => runsAt(baseMs).map((judged, index) => endedRun(drill, 0, { round: index + 1, judged }));
-const driven = (runs: Driven['runs'], changes: Partial<Driven> = {}): Driven => ({ runs, notRun: [], notWhole: [], exitCode: 0, stopped: '', ...changes });
+const driven = (runs: Driven['runs'], changes: Partial<Driven> = {}): Driven => ({ runs, notRun: [], notWhole: [], exitCode: 0, stopped: null, ...changes });
 
 describe('a baseline', () => {
   it('is small JSON in a fixed order that reads back, its numbers rounded to what the error bars justify', () => {
@@ -130,9 +131,9 @@ describe('comparing a gate with its baseline', () => {
 
   const missing: [what: string, before: Baseline, runs: ReturnType<typeof ended>, why: RegExp][] = [
     ['a drill that the baseline does not have', { schemaVersion: 1, drills: {} }, ended(4_000), /the baseline does not have it/],
-    ['a drill that has changed', { schemaVersion: 1, drills: { zone: drillBaseline(runsAt(4_000), 'other') } }, ended(4_000), /measures in another way/],
-    ['one of another environment', { schemaVersion: 1, drills: { zone: drillBaseline([judgedRun(4_000, { environment: 'lab' })], 'm') } }, ended(4_000), /the baseline is of lab, and this is staging/],
-    ['one of another platform of that name', { schemaVersion: 1, drills: { zone: drillBaseline([judgedRun(4_000, { platform: { 'etcd cluster': 'cafe' } })], 'm') } }, [endedRun(zone, 0, { judged: judgedRun(4_000, { platform: { 'etcd cluster': 'beef' } }) })], /not comparable: measured on etcd cluster cafe, and this is beef/],
+    ['a drill that has changed', { schemaVersion: 1, drills: { zone: drillBaseline(runsAt(4_000), 'other') } }, ended(4_000), /measures differently/],
+    ['one of another environment', { schemaVersion: 1, drills: { zone: drillBaseline([judgedRun(4_000, { environment: 'lab' })], 'm') } }, ended(4_000), /the baseline is from environment lab, and this is staging/],
+    ['one of another platform of that name', { schemaVersion: 1, drills: { zone: drillBaseline([judgedRun(4_000, { platform: { 'etcd cluster': 'cafe' } })], 'm') } }, [endedRun(zone, 0, { judged: judgedRun(4_000, { platform: { 'etcd cluster': 'beef' } }) })], /the baseline is from etcd cluster cafe, and this is beef/],
     ['a drill whose run was ended early', baselineOf(4_000), [endedRun(zone, 130, { judged: { ...judgedRun(Infinity), run: { ...heldRun.run, outcome: 'interrupted' } } })], /no run that measured anything/],
     ['a drill that was refused', baselineOf(4_000), [endedRun(zone, 3)], /no run that measured anything/],
   ];
@@ -140,7 +141,7 @@ describe('comparing a gate with its baseline', () => {
     it(`tells that ${what} is not compared, and a gate that compares nothing does not pass`, () => {
       const comparison = compareWith(before, 'b.json', [zone], runs);
       assert.deepEqual(comparison.times, []);
-      assert.match(comparison.missing[0]!.why, why);
+      assert.match(notComparedInWords(comparison.missing[0]!.because), why);
       assert.equal(conclude(driven(runs), comparison).exitCode, 4);
     });
   }
@@ -160,22 +161,22 @@ describe('what a gate comes to', () => {
   const slow = compareWith(baselineOf(4_000), 'b.json', [zone], ended(5_500));
   const cases: [what: string, driven: Driven, comparison: typeof slow | null, exitCode: number, headline: RegExp][] = [
     ['all held', driven(ended(4_000)), null, 0, /^All 10 runs held$/],
-    ['one run held', driven([endedRun(zone, 0)]), null, 0, /^All of 1 run held$/],
+    ['one run held', driven([endedRun(zone, 0)]), null, 0, /^The only run held$/],
     ['nothing to run', driven([]), null, 0, /^Nothing to run$/],
-    ['slower', driven(ended(5_500)), slow, 1, /^Slower than the baseline: zone: writes are back$/],
+    ['slower', driven(ended(5_500)), slow, 1, /^Slower than the baseline: “writes are back” in zone$/],
     ['broken', driven([endedRun(zone, 1)], { exitCode: 1 }), null, 1, /^Broken: zone$/],
     ['inconclusive', driven([endedRun(zone, 4)], { exitCode: 4 }), null, 4, /^Inconclusive: zone$/],
     ['killed', driven([endedRun(zone, 137)], { exitCode: 4 }), null, 4, /^Inconclusive: zone$/],
-    ['out of time', driven(ended(1), { exitCode: 4, stopped: 'the time for the whole, 1h, was over' }), null, 4, /^Inconclusive: the time for the whole, 1h, was over$/],
-    ['not whole', driven([endedRun(zone, 0)], { exitCode: 6, stopped: 'zone left the environment unhealthy: x' }), slow, 6, /^A human is needed: zone left the environment unhealthy: x$/],
+    ['out of time', driven(ended(1), { exitCode: 4, stopped: { code: 'out-of-time', withinMs: 3_600_000 } }), null, 4, /^Inconclusive: the gate's time limit of 1 h ran out$/],
+    ['not whole', driven([endedRun(zone, 0)], { exitCode: 6, stopped: { code: 'unhealthy', after: 'zone', found: [{ code: 'left', text: 'x' }] } }), slow, 6, /^A human is needed: zone left the environment unhealthy: x$/],
     ['aborted', driven([endedRun(zone, 5)], { exitCode: 5 }), null, 5, /^Aborted, and all faults restored: zone$/],
     ['refused', driven([endedRun(zone, 3)], { exitCode: 3 }), null, 3, /^Refused: zone$/],
     ['bad input', driven([endedRun(zone, 2)], { exitCode: 2 }), null, 2, /^Bad input: zone$/],
-    ['interrupted', driven([], { exitCode: 130, stopped: 'interrupted', notRun: [{ drill: zone, round: 1, why: 'interrupted' }] }), null, 130, /^Interrupted, and all faults restored; 1 not run$/],
+    ['interrupted', driven([], { exitCode: 130, stopped: { code: 'interrupted' }, notRun: [{ drill: zone, round: 1 }] }), null, 130, /^Interrupted, and all faults restored; 1 run did not start$/],
   ];
   for (const [what, input, comparison, exitCode, headline] of cases) {
     it(`is ${exitCode} and says so: ${what}`, () => {
-      const found = conclude(input, comparison);
+      const found = gateInWords(input, conclude(input, comparison), comparison);
       assert.equal(found.exitCode, exitCode);
       assert.match(found.headline, headline);
     });

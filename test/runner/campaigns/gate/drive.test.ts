@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
-import { drive, type DriveInput, type Driven, type GateEvent, type GateRunner } from '../../../../runner/campaigns/gate/drive.ts';
+import { gateInWords, stopInWords, unhealthyInWords } from '../../../../reports/words/gate.ts';
+import { conclude } from '../../../../runner/campaigns/gate/conclude.ts';
+import { drive, type DriveInput, type GateEvent, type GateRunner } from '../../../../runner/campaigns/gate/drive.ts';
 import type { EndedRun, GateDrill, PlannedRun } from '../../../../runner/campaigns/gate/result.ts';
 import type { Lack } from '../../../../runner/campaigns/health.ts';
 import { simulatedClock, type SimulatedClock } from '../../simulated-clock.ts';
@@ -22,7 +24,8 @@ interface Play {
   interruptAfterMs?: number;
 }
 
-interface Played extends Driven {
+interface Played extends ReturnType<typeof gateInWords> {
+  readonly stopped: string;
   readonly events: readonly string[];
   /** The most runs that were under way at once. */
   readonly most: number;
@@ -56,14 +59,14 @@ async function play(drills: readonly GateDrill[], { codes = {}, takesMs = minute
   const told = (event: GateEvent): void => {
     if (event.type === 'begun') events.push(`+${event.planned.drill.id}${event.planned.round}`);
     if (event.type === 'ended') events.push(`-${event.ended.drill.id}${event.ended.round}:${event.ended.exitCode}`);
-    if (event.type === 'waiting') events.push(`waiting: ${event.lacks.join('; ')}`);
-    if (event.type === 'not-run') events.push(`not run ${event.notRun.drill.id}${event.notRun.round}`);
+    if (event.type === 'waiting') events.push(`waiting: ${event.lacks.map(unhealthyInWords).join('; ')}`);
+    if (event.type === 'not-run') events.push(`not run ${event.planned.drill.id}${event.planned.round}`);
   };
   const input: DriveInput = { drills, runner, failFast, withinMs, wholeWithinMs: 5 * minuteMs, interrupt: interrupt.signal, onEvent: told };
   if (interruptAfterMs !== undefined) clock.schedule(clock.now() + interruptAfterMs, () => interrupt.abort(new Error('Ctrl-C')));
   const startMs = clock.now();
   const driven = await clock.until(drive(input));
-  return { ...driven, events, most, tookMs: clock.now() - startMs };
+  return { ...gateInWords(driven, conclude(driven, null), null), stopped: driven.stopped ? stopInWords(driven.stopped) : '', events, most, tookMs: clock.now() - startMs };
 }
 
 const [a, b, c] = ['a', 'b', 'c'].map((id) => gateDrill(id)) as [GateDrill, GateDrill, GateDrill];
@@ -150,7 +153,7 @@ describe('driving a gate', () => {
     const { events, exitCode, notRun, runs } = await play([a, b, c], { withinMs: 1.5 * minuteMs });
     assert.deepEqual(events, ['+a1', '-a1:0', '+b1', '-b1:4', 'not run c1']);
     assert.equal(exitCode, 4);
-    assert.match(notRun[0]!.why, /the time for the whole, 90s, was over/);
+    assert.match(notRun[0]!.why, /time limit of 90 s ran out/);
     assert.match(runs[1]!.lastWords, /ended early and undone/);
   });
 
@@ -161,7 +164,7 @@ describe('driving a gate', () => {
   it('ends with 130 on Ctrl-C, whatever broke before, and tells what was not run', async () => {
     const { events, exitCode, notRun } = await play([a, b, c], { codes: { a: 1 }, interruptAfterMs: 1.5 * minuteMs });
     assert.deepEqual(events, ['+a1', '-a1:1', '+b1', '-b1:130', 'not run c1']);
-    assert.deepEqual([exitCode, notRun[0]!.why], [130, 'interrupted']);
+    assert.deepEqual([exitCode, notRun[0]!.why], [130, 'the gate was interrupted']);
   });
 
   it('begins nothing when Ctrl-C comes while it looks, and blames the environment for nothing', async () => {

@@ -1,8 +1,10 @@
-import { noteInWords } from '../../reports/words/notes.ts';
-import { visible } from '../../reports/words/untrusted.ts';
+import { roughTime, time } from '../../runner/core/durations.ts';
 import type { Entry } from '../../runner/journal/index.ts';
-import { undelivered } from '../../runner/judging/index.ts';
-import { ActNames } from '../act-names.ts';
+import { ActNames } from './act-names.ts';
+import { signed } from './lengths.ts';
+import { noteInWords } from './notes.ts';
+import { because } from './sentences.ts';
+import { visible } from './untrusted.ts';
 
 /** The harness standing still for less is for the report, which counts it; here it would hide the rest. */
 const worthALineMs = 500;
@@ -11,7 +13,7 @@ const worthALineMs = 500;
 export type LineTeller = (entry: Entry, zeroMs: number | undefined) => string | undefined;
 
 /** Tells a run in plain lines, for a pipe or a log file. What a fault does to many targets alike is one line. */
-export function lineTeller(): LineTeller {
+export function lineTeller(stamp: 'date and time' | 'time' = 'date and time'): LineTeller {
   let lastEffect = '';
   const names = new ActNames();
   return (entry, zeroMs) => {
@@ -19,8 +21,8 @@ export function lineTeller(): LineTeller {
     const said = sayingOf(entry, (fault) => names.called(fault));
     if (said === undefined || (entry.type === 'fault.effect' && said === lastEffect)) return undefined;
     if (entry.type === 'fault.effect') lastEffect = said;
-    const since = zeroMs === undefined ? '' : ` t+${((entry.t - zeroMs) / 1_000).toFixed(1)}s`;
-    return `${entry.at}${since}  ${visible(said)}`;
+    const since = zeroMs === undefined ? '' : ` t+${signed((entry.t - zeroMs) / 1_000, 1)}s`;
+    return `${stamp === 'time' ? entry.at.slice(11, 19) : entry.at}${since}  ${visible(said)}`;
   };
 }
 
@@ -50,11 +52,9 @@ function sayingOf(entry: Entry, called: (fault: string) => string): string | und
     case 'note':
       return `note: ${entry.text}`;
     case 'blind':
-      return entry.to - entry.from < worthALineMs ? undefined : `note: the harness stalled for ${Math.round(entry.to - entry.from)} ms and saw nothing`;
-    case 'notification': {
-      const note = undelivered(entry, entry.t);
-      return note && `note: ${noteInWords(note.fact)}`;
-    }
+      return entry.to - entry.from < worthALineMs ? undefined : `note: firedrill itself stalled for ${time(entry.to - entry.from)} and saw nothing`;
+    case 'notification':
+      return entry.outcome === 'delivered' ? undefined : `note: ${noteInWords({ code: 'undelivered', to: entry.to, about: entry.about, why: entry.outcome })}`;
     case 'run.ended':
       return `ended (${entry.outcome}): ${entry.reason}`;
     default:
@@ -66,4 +66,11 @@ function sayingOf(entry: Entry, called: (fault: string) => string): string | und
 function instanceOf({ facet, detail }: { readonly facet: string; readonly detail?: Readonly<Record<string, unknown>> }): string {
   const id = detail?.['id'];
   return (facet === 'instance' || facet === 'group') && typeof id === 'string' && id.startsWith('i-') ? ` (${id})` : '';
+}
+
+/** A stream has gone down, or is back after so long. */
+export type Turn = { readonly stream: string; readonly why: string } | { readonly stream: string; readonly downMs: number };
+
+export function turnLine(turn: Turn): string {
+  return 'why' in turn ? `DOWN: ${turn.stream}${because(turn.why)}` : `back: ${turn.stream}, after about ${roughTime(turn.downMs)}`;
 }

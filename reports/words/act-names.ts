@@ -1,4 +1,4 @@
-import type { Entry } from '../runner/journal/index.ts';
+import type { Entry } from '../../runner/journal/index.ts';
 
 /** Names a run's actions, such as `fault zone` or `response shift`, from the journal entries it has been given. */
 export class ActNames {

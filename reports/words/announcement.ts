@@ -1,9 +1,8 @@
-import { formatDuration } from '../../../scenarios/duration.ts';
-import type { Gameday } from '../../../scenarios/gameday.ts';
-import type { PlannedStep } from './draw.ts';
+import type { DayBodies, PlannedStep } from '../../runner/campaigns/index.ts';
+import { time } from '../../runner/core/durations.ts';
 
 export interface AnnouncementInput {
-  readonly gameday: Gameday;
+  readonly gameday: DayBodies['day.started']['gameday'];
   readonly environment: string;
   readonly seed: number;
   readonly steps: readonly PlannedStep[];
@@ -17,7 +16,7 @@ export interface AnnouncementInput {
 export function dayText(steps: readonly PlannedStep[]): string[] {
   let drills = 0;
   return steps.map((step) => {
-    if (step.kind === 'pause') return `    pause of ${formatDuration(step.forMs)}`;
+    if (step.kind === 'pause') return `    pause of ${time(step.forMs)}`;
     if (step.kind === 'question') return `    question: ${step.ask}`;
     drills += 1;
     const set = step.set.length > 0 ? `, ${step.set.join(', ')}` : '';
@@ -29,7 +28,7 @@ export function dayText(steps: readonly PlannedStep[]): string[] {
 export function stepText(steps: readonly PlannedStep[], index: number): string {
   const step = steps[index];
   if (!step) return 'the end of the day';
-  if (step.kind === 'pause') return `a pause of ${formatDuration(step.forMs)}`;
+  if (step.kind === 'pause') return `a pause of ${time(step.forMs)}`;
   if (step.kind === 'question') return `a question: ${step.ask}`;
   const drills = steps.filter(({ kind }) => kind === 'drill');
   return `drill ${drills.indexOf(step) + 1} of ${drills.length}, ${step.title}`;
@@ -58,4 +57,17 @@ function whenText(wallMs: number, timeZone: string | undefined): string {
   if (timeZone === undefined || timeZone === 'UTC') return utc;
   const there = new Intl.DateTimeFormat('en-GB-u-ca-gregory-nu-latn', { timeZone, hour: '2-digit', minute: '2-digit', hourCycle: 'h23' }).format(wallMs);
   return `${utc} (${there} in ${timeZone})`;
+}
+
+/** What the day begins with: what it is, and what is planned. */
+export function openingText({ gameday, environment, seed, steps, unattended }: DayBodies['day.started'], folder: string): string {
+  return [
+    `Game day: ${gameday.title}, in ${environment}, with seed ${seed}`,
+    `Journal and report: ${folder}`,
+    ...(unattended ? ['No questions are asked (--yes), which goes on record.'] : []),
+    '',
+    'Planned:',
+    ...dayText(steps),
+    '',
+  ].join('\n');
 }
