@@ -76,7 +76,7 @@ export function doubtInWords(doubt: Doubt, run: RunFacts): string {
     case 'unnoticed': return `there is no sign that fault ${doubt.fault} reached anything: ${doubt.why}, and no probe noticed it; add a probe for what it hits`;
     case 'idle-responses': return `${listedInProse(doubt.responses.map((id) => `response ${id}`))} had nothing to fix, as no probe went bad (${listed(doubt.probes)}); hit something that the probes depend on`;
     case 'left-missing': {
-      const all = [...(doubt.absent?.map(absenceInWords) ?? doubt.missing), ...doubt.notBack.map((target) => `${target} was not seen to come back`), ...doubt.stillBad.map(({ stream, why }) => `probe ${stream} is still bad${aside(why)}`)];
+      const all = [...(doubt.absent?.map(absenceInWords) ?? doubt.missing), ...doubt.notBack.map((target) => `${target} was not seen to come back`), ...doubt.stillBad.map(({ stream, why }) => `checks were still failing (probe ${stream}${because(why)})`), ...(doubt.unsteady ?? []).map((stream) => `there was no lasting recovery (probe ${stream})`)];
       return `not everything was back ${roughTime(doubt.afterMs, 'down')} after the ${run.measured ? 'start' : 'fault'}: ${firstClauses(all)}`;
     }
     case 'return-unknown': return `nobody could check whether everything was back: ${doubt.why}`;

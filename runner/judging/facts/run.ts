@@ -25,12 +25,13 @@ export const doubtSchema = oneOf('doubt', 'Why a run proves less than its drill 
   fact('ended-by-others', 'Somebody else ended a fault early', { fault: text }),
   fact('unnoticed', "A fault's effect can't be seen directly, and no probe noticed it", { fault: text, why: recorded }),
   fact('idle-responses', 'Responses had nothing to fix', { responses: list(text), probes: list(text) }),
-  fact('left-missing', 'When the run ended, something was missing, targets were not seen to come back, or streams were still bad', {
+  fact('left-missing', 'When the run ended, something was missing, targets were not seen to come back, or streams were still bad or not yet steady', {
     afterMs: number,
     missing: list(recorded),
     absent: list(absenceSchema).optional(),
     notBack: list(text),
     stillBad: list(z.object({ stream: text, why: recorded })),
+    unsteady: list(text).optional(),
   }),
   fact('return-unknown', "Nobody could check whether everything was back", { why: recorded }),
 ]);

@@ -1,5 +1,5 @@
 import type { Bar } from '../../core/index.ts';
-import { atLeast, eachInWindow, noData, notAsked, outagesIn, usedOf, type Finding, type SloInput } from './finding.ts';
+import { atLeast, eachInWindow, failedInFlight, noData, notAsked, outagesIn, usedOf, type Finding, type SloInput } from './finding.ts';
 import { countsRequests, requestsIn, type RequestSum } from './requests.ts';
 
 interface Counted {
@@ -12,7 +12,7 @@ interface Counted {
 
 /**
  * `availability`: the part of the window's questions that was answered well. Unknown answers, and questions that the
- * harness failed to ask, may have been either: they make the error bar.
+ * harness failed to ask, may have been either; those that failed in flight may count or not. They make the error bar.
  */
 export function judgeAvailability(input: SloInput): Finding {
   const limit = input.slo.availability!;
@@ -26,7 +26,7 @@ function ofAnswers({ probe, window }: SloInput): Counted {
   const answers = { good: 0, bad: 0, unknown: 0 };
   for (const stream of probe.streams) {
     eachInWindow(stream, window, (_start, _end, value) => (answers[value] += 1));
-    answers.unknown += notAsked(stream, probe.everyMs, window);
+    answers.unknown += notAsked(stream, probe.everyMs, window) + failedInFlight(stream, window).length;
   }
   const { good, bad, unknown } = answers;
   const total = good + bad + unknown;

@@ -75,6 +75,19 @@ export function eachInWindow({ observations }: StreamHistory, { fromMs, toMs }: 
   });
 }
 
+/**
+ * Questions that were asked before the first fault and failed after it had begun: a kill takes the requests in flight with it, and may
+ * take no others. None for a window that begins later.
+ */
+export function failedInFlight({ observations }: StreamHistory, { fromMs }: Window): Observation[] {
+  const found: Observation[] = [];
+  if (fromMs > 0) return found;
+  observations.each((start, end, value, why) => {
+    if (start < fromMs && end > fromMs && value === 'bad') found.push({ start, end, value, why });
+  });
+  return found;
+}
+
 /** How much of a stretch firedrill itself stalled, if that is most of it. */
 export function mostlyStalled(blind: readonly Stall[], { from, to }: Stall): { stalledMs?: number } {
   const ms = stalledMs(blind, from, to);

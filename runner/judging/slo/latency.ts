@@ -5,7 +5,7 @@ import type { ProbeHistory } from '../run-history.ts';
 import { Latencies } from '../traffic/latencies.ts';
 import { atMost, eachInWindow, notAsked, notMeasured, rank, timeOf, uncovered, usedOf, type Finding, type SloInput, type Window } from './finding.ts';
 import { quantileOf, type Told } from './quantiles.ts';
-import { countsRequests, requestsIn, windowsIn } from './requests.ts';
+import { countsRequests, inFlightAt, requestsIn, windowsIn } from './requests.ts';
 
 const parts = ['p50', 'p99', 'p99.9', 'max'] as const;
 const quantiles = { p50: 0.5, p99: 0.99, 'p99.9': 0.999, max: 1 } as const;
@@ -73,21 +73,27 @@ function ofAnswers({ probe, window, blind }: SloInput): Told | undefined {
  */
 function ofRequests(probe: ProbeHistory, window: Window): Told | undefined {
   const latencies = new Latencies();
+  /** Also those around the first fault, which it may have slowed down. */
+  const wider = new Latencies();
   let unknown = 0;
   for (const stream of probe.streams) {
     if (!stream.requests) continue;
     unknown += requestsIn(stream, window).unknown;
-    for (const one of windowsIn(stream.requests, window).whole) if (one.latencies !== undefined) latencies.add(one.latencies, one.lateMs);
+    const { whole, cut } = windowsIn(stream.requests, window);
+    const early = [...inFlightAt(stream.requests, window), ...cut.filter(({ fromMs }) => fromMs < 0)];
+    for (const one of whole) if (one.latencies !== undefined) latencies.add(one.latencies, one.lateMs);
+    for (const one of [...whole, ...early]) if (one.latencies !== undefined) wider.add(one.latencies, one.lateMs);
   }
   const { count: good, lateMs } = latencies;
   if (good === 0) return undefined;
   const all = good + unknown;
   return {
-    quantile(q) {
+    quantile(q, limitMs) {
       // The q-th of all is one of the good ones, with all that are unknown faster, or all slower.
       const slowest = q * all <= good ? latencies.quantile((q * all) / good).max : Infinity;
+      const widest = wider.quantile(q).max;
       const fastest = q * all > unknown ? latencies.quantile((q * all - unknown) / good).min : 0;
-      return { min: Math.max(0, fastest - lateMs), max: slowest };
+      return { min: Math.max(0, fastest - lateMs), max: widest > limitMs ? Math.max(slowest, widest) : slowest };
     },
     among: () => ({ counts: 'requests', of: good, unknown }),
   };

@@ -1,7 +1,7 @@
 import type { Measure, SloBasis } from '../facts/slo.ts';
 import type { Observation } from '../observation-columns.ts';
 import type { StreamHistory } from '../run-history.ts';
-import { eachInWindow, gapIn, notMeasured, uncovered, undecided, unheardOf, unseenIn, type Finding, type SloInput } from './finding.ts';
+import { eachInWindow, failedInFlight, gapIn, notMeasured, uncovered, undecided, unheardOf, unseenIn, type Finding, type SloInput } from './finding.ts';
 
 /** `always`: no answer in the window was bad. */
 export function judgeAlways(input: SloInput): Finding {
@@ -19,6 +19,9 @@ function judgePresence({ probe, window, blind }: SloInput, breaks: 'good' | 'bad
   let known = 0;
   let firstWhy = '';
   for (const stream of probe.streams) {
+    const inFlight = breaks === 'bad' ? failedInFlight(stream, window) : [];
+    wrong.push(...inFlight.map((one) => ({ stream, one })));
+    known += inFlight.length;
     eachInWindow(stream, window, (start, end, value, why) => {
       firstWhy ||= why;
       if (value === 'unknown') return;

@@ -23,6 +23,11 @@ export function windowsIn({ windows }: RequestHistory, { fromMs, toMs }: Window)
   return { whole: overlap.filter(isWhole), cut: overlap.filter((one) => !isWhole(one)) };
 }
 
+/** Windows that were over before the first fault, but whose requests were still in flight then. None for a stretch that begins later. */
+export function inFlightAt({ windows }: RequestHistory, { fromMs }: Window): RequestWindow[] {
+  return fromMs > 0 ? [] : windows.filter((one) => one.toMs <= fromMs && one.endMs > fromMs);
+}
+
 export function requestsIn(stream: StreamHistory, window: Window): RequestSum {
   const { requests } = stream;
   if (!requests) return { ok: { min: 0, max: 0 }, failed: { min: 0, max: 0 }, unknown: 0 };
@@ -34,7 +39,7 @@ export function requestsIn(stream: StreamHistory, window: Window): RequestSum {
   const failedInside = sum(cut.filter(({ bad }) => bad && bad.firstMs >= window.fromMs && bad.lastMs < window.toMs), failedIn);
   return {
     ok: { min: ok, max: ok + sum(cut, (one) => one.ok) },
-    failed: { min: failed + failedInside, max: failed + sum(cut, failedIn) },
+    failed: { min: failed + failedInside, max: failed + sum([...cut, ...inFlightAt(requests, window)], failedIn) },
     unknown: sum(whole, (one) => one.unknown) + missing(requests, window),
   };
 }

@@ -23,8 +23,16 @@ describe('a run whose objectives were met', () => {
   });
 
   it('is inconclusive where a probe stayed bad that no objective is about, unless one wants it so', () => {
-    assert.equal(verdictOn({ quorum: 'b' }).headline, 'Inconclusive: Not everything was back 10 s after the fault: probe quorum is still bad (connection refused).');
+    assert.equal(verdictOn({ quorum: 'b' }).headline, 'Inconclusive: Not everything was back 10 s after the fault: checks were still failing (probe quorum: connection refused).');
     assert.equal(verdictOn({ quorum: 'b', slos: { slos: [{ name: 'writes go on', probe: 'writes', longestOutage: '5s' }, { name: 'nobody gets in', probe: 'quorum', never: true, during: 'all' }] } }).value, 'broken');
+  });
+
+  it('is inconclusive where a service came and went until the recovery timeout, though its last answer was good', () => {
+    const flapping = Array.from({ length: 10 }, (_, second) => [...answers(second * 1_000, second * 1_000 + 300, 'b'), ...answers(second * 1_000 + 300, (second + 1) * 1_000)]).flat();
+    const { entries } = new JournalBuilder().fault(0, 'zone', [instance(1)]).observe('writes', [...answers(-5_800, 0), ...flapping]).end(1_000, endMs);
+    const because = { code: 'recovery-timeout', timeoutMs: 9_000, troubles: [], absent: [] } as const;
+    const { slos, verdict } = judge(entries.map((entry) => (entry.type === 'run.ended' ? { ...entry, because } : entry)));
+    assert.deepEqual([slos[0]!.verdict, verdict.headline], ['held', 'Inconclusive: Not everything was back 10 s after the fault: there was no lasting recovery (probe writes).']);
   });
 
   it('has shown nothing of what nobody watched to the end, as it was killed', () => {
