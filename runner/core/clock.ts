@@ -1,13 +1,13 @@
 import { uptime } from 'node:os';
 import { countSleep } from './machine-sleep.ts';
 
-/** Time, handed in: the engine never asks the machine. All times in milliseconds. */
+/** Injected time: the engine never reads the system clock directly. All times are in milliseconds. */
 export interface Clock {
-  /** Monotonic, from any origin, with fractions. It goes on while the machine sleeps, and nobody can set it. */
+  /** Monotonic and fractional, from an arbitrary origin. It keeps running while the machine sleeps, and can't be set. */
   now(): number;
   /** UTC, milliseconds since 1970. */
   wall(): number;
-  /** For how long the machine has slept since this clock began. */
+  /** How long the machine has slept since this clock started. */
   slept(): number;
   /**
    * Resolves after `durationMs` (at once when it isn't positive).
@@ -15,12 +15,12 @@ export interface Clock {
    * @throws the signal's reason when `signal` aborts first
    */
   sleep(durationMs: number, signal?: AbortSignal): Promise<void>;
-  /** Calls `task` once at `atMs` of {@link now} or as soon after as it can. Returns a function that takes it back. */
+  /** Calls `task` once at `atMs` on {@link now}, or as soon as possible after. Returns a function that cancels it. */
   schedule(atMs: number, task: () => void): () => void;
 }
 
 const machine = countSleep({ monotonicMs: () => performance.now(), wallMs: () => Date.now(), upMs: () => uptime() * 1_000 });
-/** Node's timers stand still while the machine sleeps: a longer one looks at the time so often, and is at most so late. */
+/** Node's timers pause while the machine sleeps, so a longer timer checks the time this often, and is at most this late. */
 const lookEveryMs = 1_000;
 
 function schedule(atMs: number, task: () => void): () => void {
@@ -55,10 +55,9 @@ export const realClock: Clock = {
 };
 
 /**
- * Runs `work` with a signal that aborts after `deadlineMs`, or when `stop` does, and gives up on it then even if it
- * ignores the signal.
+ * Runs `work` with a signal that aborts after `deadlineMs` or when `stop` does, and abandons it then even if it ignores the signal.
  *
- * @throws DeadlineExceeded when the time is over; the reason of `stop`; whatever `work` throws before
+ * @throws DeadlineExceeded on timeout; the reason of `stop`; whatever `work` throws before that
  */
 export async function withDeadline<T>(
   clock: Clock,
@@ -85,7 +84,7 @@ export async function withDeadline<T>(
   }
 }
 
-/** A question that was not answered in time. */
+/** A request that was not answered in time. */
 export class DeadlineExceeded extends Error {
   override readonly name = 'DeadlineExceeded';
   constructor(what: string, deadlineMs: number) {

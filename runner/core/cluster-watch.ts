@@ -1,35 +1,35 @@
 import type { PodQuestion } from './cluster.ts';
 
-/** The collections that can be watched, by the API's names for them. */
+/** The collections that can be watched, by their API names. */
 export type CollectionName = 'pods' | 'nodes' | 'deployments' | 'replicasets' | 'statefulsets' | 'daemonsets' | 'endpointslices' | 'leases';
 
-/** What is watched: all of a collection, or what a selector leaves of it. */
+/** What is watched: a whole collection, or the part that matches a selector. */
 export interface WatchScope<C extends CollectionName = CollectionName> {
   readonly collection: C;
   /** All namespaces when left out. */
   readonly namespace?: string | undefined;
-  /** As the API writes it: `app=web,tier!=db`. */
+  /** In the API's syntax: `app=web,tier!=db`. */
   readonly labelSelector?: string | undefined;
 }
 
-/** What is kept of every object. */
+/** The fields that are kept for every object. */
 export interface WatchedObject {
   readonly uid: string;
   readonly name: string;
-  /** `''` for what belongs to no namespace. */
+  /** `''` for cluster-scoped objects. */
   readonly namespace: string;
   /** Its resourceVersion. */
   readonly version: string;
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** The reason in {@link WatchedPod.waits} of a pod that has ended and can't go; the names of its finalizers follow. */
+/** The reason in {@link WatchedPod.waits} for a pod that has ended but can't be removed; followed by the names of its finalizers. */
 export const keptByFinalizer = 'Finalizer';
 
 export interface WatchedPod extends WatchedObject {
   /** Undefined until it is scheduled. */
   readonly node: string | undefined;
-  /** What keeps it alive: `deployment/web`, `daemonset/agent`; undefined when nothing does. */
+  /** Its controller: `deployment/web`, `daemonset/agent`; undefined for a bare pod. */
   readonly workload: string | undefined;
   /** `Pending`, `Running`, `Succeeded`, `Failed`, `Unknown`. */
   readonly phase: string;
@@ -38,16 +38,16 @@ export interface WatchedPod extends WatchedObject {
   readonly ready: boolean;
   /** It is being deleted. */
   readonly terminating: boolean;
-  /** It makes up for no other pod: a static one, or one that ends when its work is done, as those of Jobs do. */
+  /** It can't stand in for another pod: it is static, or runs to completion like a Job's. */
   readonly apart?: true;
-  /** Why it doesn't run, as Kubernetes says it: `ImagePullBackOff: Back-off pulling image …`. Left out where nothing holds it up. */
+  /** Why it isn't running, as Kubernetes reports it: `ImagePullBackOff: Back-off pulling image …`. Absent if nothing blocks it. */
   readonly waits?: string;
   readonly address: string | undefined;
-  /** Undefined where it declares neither a readiness check on a port, nor a port. */
+  /** Undefined if it declares neither a port nor a readiness check on one. */
   readonly question: PodQuestion | undefined;
-  /** How long it may have failed its readiness check before Kubernetes said that it isn't ready, in milliseconds. */
+  /** How long its readiness check may have been failing before Kubernetes marked it unready. */
   readonly noticedMs: number;
-  /** How often its first container was started again; left out where it never was. */
+  /** How often its first container has restarted; absent if never. */
   readonly restarts?: number;
 }
 
@@ -55,7 +55,7 @@ export interface WatchedNode extends WatchedObject {
   readonly zone: string;
   /** `i-…` on AWS. */
   readonly instanceId: string | undefined;
-  /** Its InternalIP; left out where it has none. */
+  /** Its InternalIP, if it has one. */
   readonly address?: string;
   /** False for `Unknown`, too. */
   readonly ready: boolean;
@@ -69,15 +69,15 @@ export interface WatchedWorkload extends WatchedObject {
   readonly desired: number;
   /** Pods of its newest version. */
   readonly updated: number;
-  /** Pods of whatever version that are not about to end. */
+  /** Pods of any version that are not terminating. */
   readonly all: number;
   readonly ready: number;
   readonly available: number;
-  /** Who has set how many it wants, as the API calls them: `kubectl-client-side-apply`. Left out where it doesn't say. */
+  /** The field manager that set its replicas: `kubectl-client-side-apply`. Absent if the API doesn't say. */
   readonly scaledBy?: string;
-  /** Its controller has seen the newest version of it, so that the numbers are about that. */
+  /** Its controller has observed the latest generation, so the numbers are current. */
   readonly observed: boolean;
-  /** The labels of the pods that it makes. */
+  /** The labels of the pods that it creates. */
   readonly podLabels: Readonly<Record<string, string>>;
 }
 
@@ -104,17 +104,17 @@ export interface WatchedObjects {
   readonly statefulsets: WatchedWorkload;
   readonly daemonsets: WatchedWorkload;
   readonly endpointslices: WatchedSlice;
-  /** Each renewal is another version. */
+  /** Each renewal is a new version. */
   readonly leases: WatchedLease;
 }
 
-/** By which somebody, such as a node's kubelet, says that it is alive. */
+/** A heartbeat, such as that of a node's kubelet. */
 export interface WatchedLease extends WatchedObject {
-  /** For how long after a renewal it holds, in milliseconds. */
+  /** How long it is valid after a renewal. */
   readonly lastsMs: number;
 }
 
-/** Something appeared, changed or went away. Times are those of the clock, in milliseconds. */
+/** Something appeared, changed or went away. Times are clock times, in milliseconds. */
 export interface Change<T> {
   /** Undefined when it is new. */
   readonly before: T | undefined;
@@ -124,79 +124,79 @@ export interface Change<T> {
   readonly notYetMs: number;
   /** When it arrived. */
   readonly seenMs: number;
-  /** A watch told, that was known to be whole. Otherwise the change was found after a gap, with others perhaps. */
+  /** It came from a watch that was known to have no gaps. Otherwise it was found after a gap, possibly with other changes. */
   readonly live: boolean;
 }
 
-/** A collection as it is, kept up to date. Whoever asks for the same scope shares it. */
+/** A collection that is kept up to date, and shared by all users of the same scope. */
 export interface WatchedCollection<T extends WatchedObject> {
   /** By uid. */
   readonly items: ReadonlyMap<string, T>;
-  /** Why `items` may be out of date; undefined while they are known to be true. */
+  /** Why `items` may be out of date; undefined while they are known to be current. */
   doubt(): string | undefined;
   /**
-   * Resolves as soon as `items` are known to be true.
+   * Resolves as soon as `items` are known to be current.
    *
-   * @throws the signal's reason when they aren't before it aborts
+   * @throws the signal's reason if it aborts first
    */
   settled(signal: AbortSignal): Promise<void>;
-  /** Calls `listener` for each change, once `items` have it. Returns a function that ends it. */
+  /** Calls `listener` for each change, after it is applied to `items`. Returns a function that unsubscribes. */
   onChange(listener: (change: Change<T>) => void): () => void;
 }
 
-/** When something happened, and whether it was told as it did: as in {@link Change}. */
+/** When something happened, and whether it was reported live, as in {@link Change}. */
 export interface Moment extends Pick<Change<unknown>, 'notYetMs' | 'seenMs' | 'live'> {
-  /** From when on it surely was so, where that is known to be before it was seen. */
+  /** From when it was certainly true, if that is known to be before it was seen. */
   readonly sureMs?: number;
 }
 
-/** What a watched stream needs of whatever its answer depends on. */
+/** What a watched stream needs from each source that its answer depends on. */
 export interface Followed extends Pick<WatchedCollection<WatchedObject>, 'doubt' | 'settled'> {
   onChange(listener: (moment: Moment) => void): () => void;
 }
 
-/** When nodes were last heard of, by their leases: what Kubernetes reports of a node, and of its pods, is as old as that. Times are those of the clock. */
+/** The nodes' last heartbeats, from their leases: what Kubernetes reports about a node and its pods is only that fresh. Times are clock times. */
 export interface Heartbeats extends Followed {
   /** @returns undefined for a node that has no lease */
-  of(node: string): { readonly heardMs: number; /** It should have been heard of since. */ readonly isLate: boolean } | undefined;
-  /** @param listener `isTurn`: it is late now, or not late any more */
+  of(node: string): { readonly heardMs: number; /** Its next heartbeat is overdue. */ readonly isLate: boolean } | undefined;
+  /** @param listener `isTurn`: a heartbeat has become overdue, or no longer is */
   onChange(listener: (moment: Moment & { readonly isTurn: boolean }) => void): () => void;
 }
 
-/** What a pod itself has said last. */
+/** A pod's latest direct answer. */
 export interface PodAnswer {
   /** When it was asked, on the clock. */
   readonly askedMs: number;
-  /** Undefined: it was not asked yet. */
+  /** Undefined until it has been asked. */
   readonly answers: boolean | undefined;
-  /** Its customers would have been answered, too: a connection alone is made by a node's kernel, also for a process that is frozen. */
+  /** Real clients would have got an answer too. A bare connection doesn't prove that: the kernel accepts one even for a frozen process. */
   readonly isProof: boolean;
-  /** It may have been asked from its own node, which gets through where others don't. */
+  /** It may have been asked from its own node, which can get through when others can't. */
   readonly isNear: boolean;
-  /** Its first container was started again after this moment; left out where it was not. */
+  /** Its first container restarted after this time; absent if it has not. */
   readonly restartedMs?: number;
 }
 
-/** A target of a load balancer that can be asked as a pod is. */
+/** A load balancer target that can be asked like a pod. */
 export interface AskedTarget {
-  /** Of the target in its group. */
+  /** Identifies the target within its group. */
   readonly uid: string;
   readonly name: string;
-  /** Its group, in words. */
+  /** The display name of its group. */
   readonly workload: string;
-  /** The id of its machine, where that is known. */
+  /** The id of its machine, if known. */
   readonly machine: string | undefined;
   readonly address: string;
   readonly question: PodQuestion;
 }
 
-/** The pods and targets that are asked, each at most once a second, for all probes of a run. */
+/** The pods and targets that are asked directly, each at most once a second, shared by all probes of a run. */
 export interface PodAnswers extends Followed {
-  /** Asks, from now on, those of the pods that a probe means and that the drill may take down. */
+  /** Starts asking the pods that a probe selects and that the drill may take down. */
   ask(probe: string, pods: WatchedCollection<WatchedPod>, isMeant: (pod: WatchedPod) => boolean): void;
-  /** Likewise the targets of load balancers that a probe means: these, and from now on none that it named before. */
+  /** The same for load balancer targets; replaces the probe's previous list. */
   askTargets(probe: string, targets: readonly AskedTarget[]): void;
-  /** @returns undefined where nobody asks it: what Kubernetes, or AWS, reports has to do */
+  /** @returns undefined if it is not being asked, in which case the report from Kubernetes or AWS has to do */
   of(uid: string): PodAnswer | undefined;
   onChange(listener: (moment: Moment & { readonly uid: string }) => void): () => void;
 }
@@ -204,7 +204,7 @@ export interface PodAnswers extends Followed {
 /** All watches of a run on the Kubernetes API. */
 export interface ClusterWatch {
   /**
-   * Lists and follows what the scope means, unless somebody does already.
+   * Lists and watches the scope, reusing an existing watch if there is one.
    *
    * @throws ExpectedError when the API refuses it, or can't be reached
    */
@@ -212,7 +212,7 @@ export interface ClusterWatch {
   /**
    * Lists it once.
    *
-   * @throws ExpectedError likewise
+   * @throws ExpectedError as `open` does
    */
   list<C extends CollectionName>(scope: WatchScope<C>): Promise<readonly WatchedObjects[C][]>;
   close(): Promise<void>;

@@ -1,4 +1,4 @@
-/** A Kubernetes cluster as its API tells at one moment, as far as drills need it. */
+/** A Kubernetes cluster as its API reports it at one moment, reduced to what drills need. */
 export interface Cluster {
   /** The uid of namespace kube-system: the cluster's identity. */
   readonly uid: string;
@@ -13,7 +13,7 @@ export interface Node {
   readonly uid: string;
   /** From `spec.providerID`: `i-…` on AWS; undefined elsewhere. */
   readonly instanceId: string | undefined;
-  /** In the cluster's own network; left out by those that don't tell. */
+  /** On the cluster's internal network; absent if not reported. */
   readonly address?: string;
   /** The label topology.kubernetes.io/zone; `''` when there is none. */
   readonly zone: string;
@@ -31,35 +31,35 @@ export interface Pod {
   readonly labels: Labels;
   /** Undefined until it is scheduled. */
   readonly node: string | undefined;
-  /** Its node's; `''` when there is none. */
+  /** Its node's zone; `''` if there is none. */
   readonly zone: string;
-  /** What keeps it alive: `deployment/web`, `daemonset/agent`, `statefulset/db`; undefined when nothing does. */
+  /** Its controller: `deployment/web`, `daemonset/agent`, `statefulset/db`; undefined for a bare pod. */
   readonly workload: string | undefined;
   /** `Pending`, `Running`, `Succeeded`, `Failed`, `Unknown`. */
   readonly phase: string;
   readonly ready: boolean;
   /** It is being deleted. */
   readonly terminating: boolean;
-  /** The API's picture of a static pod, which only its node's kubelet can end. */
+  /** The mirror of a static pod, which only its node's kubelet can stop. */
   readonly mirror: boolean;
-  /** It makes up for no other pod: a static one, or one that ends when its work is done, as those of Jobs do. */
+  /** It can't stand in for another pod: it is static, or runs to completion like a Job's. */
   readonly apart?: true;
   readonly hostNetwork: boolean;
   readonly containers: readonly string[];
   readonly address: string | undefined;
-  /** Of all families; left out where it has but one. */
+  /** Its addresses in all IP families; absent if it only has one. */
   readonly addresses?: readonly string[];
-  /** How long it may take to end by itself, as its spec says. */
+  /** The termination grace period from its spec. */
   readonly graceSeconds?: number | undefined;
-  /** Left out where it declares no port. */
+  /** Absent if it declares no port. */
   readonly question?: PodQuestion;
 }
 
-/** By which a pod tells whether it answers: its own readiness check, or a connection to its first port. By which a target of a load balancer does: its group's health check. */
+/** How to check whether a pod answers: its readiness check, or a connection to its first port. For a load balancer target, its group's health check. */
 export interface PodQuestion {
   readonly port: number;
-  /** Left out: a connection is enough. */
-  readonly http?: { readonly isTls: boolean; readonly path: string; /** The header. */ readonly host?: string; /** The codes of a good answer, such as `200,301-302`; left out: all below 400. */ readonly codes?: string };
+  /** If absent, a connection is enough. */
+  readonly http?: { readonly isTls: boolean; readonly path: string; /** The Host header. */ readonly host?: string; /** The codes of a good answer, such as `200,301-302`; defaults to all below 400. */ readonly codes?: string };
   readonly timeoutMs: number;
 }
 
@@ -72,7 +72,7 @@ export interface Workload {
   readonly namespace: string;
   readonly name: string;
   readonly uid: string;
-  /** As pods name it: `deployment/web`. */
+  /** As pods refer to it: `deployment/web`. */
   readonly ref: string;
   readonly desired: number;
   readonly ready: number;

@@ -2,7 +2,7 @@
 
 export type Rounding = 'near' | 'up' | 'down';
 
-/** What stands where there is no value. */
+/** The placeholder for a missing value. */
 export const nothing = '–';
 
 /**
@@ -22,7 +22,7 @@ export function time(ms: number, rounding: Rounding = 'near'): string {
   return parts.filter(([value]) => value > 0).slice(0, 2).map(([value, unit]) => `${value} ${unit}`).join(' ');
 }
 
-/** The same to two digits, as people say it aloud: `2.3 s`, `13 s`, `3 min`. */
+/** The same to two significant digits, as people say it aloud: `2.3 s`, `13 s`, `3 min`. */
 export function roughTime(ms: number, rounding: Rounding = 'near'): string {
   if (!(ms > 0 && ms < Infinity)) return time(ms);
   const stepMs = ms < 100_000 ? 10 ** Math.max(0, Math.floor(Math.log10(ms)) - 1) : ms < 600_000 ? 10_000 : 60_000;
@@ -37,10 +37,10 @@ export function clockTime(durationMs: number): string {
   return minutes < 60 ? `${minutes}:${two(seconds % 60)}` : `${Math.floor(minutes / 60)}:${two(minutes % 60)}:${two(seconds % 60)}`;
 }
 
-/** To so many digits after the point. */
+/** Rounds to this many decimal places. */
 export function rounded(value: number, digits: number, rounding: Rounding = 'near'): number {
   const scale = 10 ** digits;
-  // The noise of binary fractions is no reason to round up: 0.02 × 100 is a little more than 2.
+  // Floating-point noise must not round up: 0.02 × 100 is slightly more than 2.
   const scaled = value * scale + (rounding === 'up' ? -1e-6 : 1e-6);
   return (rounding === 'up' ? Math.ceil(scaled) : rounding === 'down' ? Math.floor(scaled) : Math.round(scaled)) / scale;
 }

@@ -1,4 +1,4 @@
-/** What a command ends with; the table is in the README. */
+/** The exit codes of commands; the table is in the README. */
 export const exitCodes = {
   held: 0,
   broken: 1,
@@ -7,13 +7,13 @@ export const exitCodes = {
   inconclusive: 4,
   aborted: 5,
   notUndone: 6,
-  /** Of `firedrill during`: the command, not the platform. */
+  /** For `firedrill during`: the command failed, not the platform. */
   commandFailed: 7,
   interrupted: 130,
 } as const;
 export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];
 
-/** A failure that was foreseen: its message says what was wrong and what to do, and is printed without a stack. */
+/** An anticipated failure: its message says what went wrong and what to do, and is printed without a stack. */
 export class ExpectedError extends Error {
   override readonly name: string = 'ExpectedError';
   readonly exitCode: ExitCode;
@@ -23,17 +23,17 @@ export class ExpectedError extends Error {
   }
 }
 
-/** What a drill selects isn't there: it may be made for another platform. */
+/** A drill's selection matches nothing: it may be written for another platform. */
 export class NothingSelected extends ExpectedError {}
 
-/** Who grants rights, or doesn't. */
+/** The systems that grant or deny permissions. */
 export type Grantor = 'aws' | 'kubernetes';
 
 /** The guard said no. Nothing was touched. */
 export class Refused extends ExpectedError {
   override readonly name = 'Refused';
   readonly reasons: readonly string[];
-  /** Where rights are among what is missing. */
+  /** The systems in which permissions are missing, if any. */
   readonly deniedBy: readonly Grantor[];
   constructor(reasons: readonly string[], deniedBy: readonly Grantor[] = []) {
     super(reasons.map((reason) => `refused: ${reason}`).join('\n'), exitCodes.refused);

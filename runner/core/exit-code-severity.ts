@@ -1,8 +1,8 @@
 import { exitCodes, type ExitCode } from './errors.ts';
 
 /**
- * From the worst to the best. A human is needed above all; what was interrupted says nothing of the platform, so that hides
- * what came before. Broken is certain, an abort may be; without data, refused, not even begun say less and less.
+ * From worst to best. Needing a human comes first. An interrupted run says nothing about the platform, so it hides earlier results. Broken is
+ * certain, and an abort may be; inconclusive, refused and bad input each say less.
  */
 const worstFirst: readonly ExitCode[] = [
   exitCodes.notUndone,
@@ -17,9 +17,9 @@ const worstFirst: readonly ExitCode[] = [
 ];
 
 /**
- * The worst of some exit codes; held of none.
+ * The worst of these exit codes; held if there are none.
  *
- * @param unknown what one counts as that is not in the table: that of a process that was killed
+ * @param unknown what a code that is not in the table counts as, such as that of a killed process
  */
 export function mostSevere(codes: readonly number[], unknown: ExitCode = exitCodes.inconclusive): ExitCode {
   const known = codes.map((code) => worstFirst.find((one) => one === code) ?? unknown);

@@ -6,13 +6,13 @@ const expectedTime = z.object({ of: text.describe('longest outage, recovery, or 
 export const expectationSchema = z
   .object({
     slo: text,
-    verdict: z.enum(['held', 'broken']).optional().describe('Left out if either may come'),
-    times: list(expectedTime).optional().describe('The times it should measure: 19 of 20 runs lie within'),
-    runs: number.describe('How many earlier runs on this platform it is learned from; 0 if it follows from the plan'),
+    verdict: z.enum(['held', 'broken']).optional().describe('Left out if either is possible'),
+    times: list(expectedTime).optional().describe('The times that it is expected to measure: 19 of 20 runs fall within these'),
+    runs: number.describe('How many earlier runs on this platform it is based on; 0 if it follows from the plan'),
     held: number.optional().describe('In how many of those it held'),
     says: text.describe('Why, such as: held in all 6 runs here'),
   })
-  .describe('What an SLO should come to, as far as that is known before anything is broken');
+  .describe('The expected result of an SLO, as far as it is known before anything is broken');
 
 export type Expectation = Readonly<z.output<typeof expectationSchema>>;
 export type ExpectedTime = Readonly<z.output<typeof expectedTime>>;

@@ -1,7 +1,7 @@
 /**
- * Does something with each of many, a few at a time. Nothing more is begun once something went wrong.
+ * Runs `act` on each item, a few at a time. Nothing new is started after a failure.
  *
- * @returns what went wrong: more than one where others were under way
+ * @returns the failures: there may be several if others were in progress
  */
 export async function fewAtOnce<T extends object>(all: readonly T[], most: number, act: (one: T) => Promise<void>): Promise<unknown[]> {
   const waiting = [...all];

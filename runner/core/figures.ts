@@ -1,8 +1,8 @@
 import { nothing, rounded, time } from './durations.ts';
 
 /**
- * An error bar: the truth lies between the two. In milliseconds; instants count from the first fault (negative before
- * it), or from the start of the run when no fault was injected.
+ * An error bar: the true value lies between the two. In milliseconds; instants count from the first fault (negative before it), or from the
+ * start of the run if no fault was injected.
  */
 export interface Bar {
   readonly min: number;
@@ -11,7 +11,7 @@ export interface Bar {
 
 /**
  * A measured duration: `1.24 s ± 0.02 s`; `1.12 s (300 ms to 1.42 s)` if its best figure is far from the middle; `at most 1.42 s` if it
- * may have been nothing; `at least 3.1 s` if it hadn't ended.
+ * may have been zero; `at least 3.1 s` if it hadn't ended.
  */
 export function measuredTime(bar: Bar, bestMs = (bar.min + bar.max) / 2): string {
   const { figure, error } = measuredParts(bar, bestMs);
@@ -29,6 +29,6 @@ export function measuredParts(bar: Bar, bestFigureMs = (bar.min + bar.max) / 2):
   if (halfMs < 0.05) return { figure: time(middleMs) };
   const [unitMs, unit, digits] = middleMs < 999.5 ? ([1, 'ms', 0] as const) : ([1_000, 's', halfMs < 1_000 ? 2 : 1] as const);
   const shown = rounded(middleMs / unitMs, digits);
-  // What is printed must still hold the truth.
+  // The printed range must still contain the true value.
   return { figure: `${shown} ${unit}`, error: `± ${rounded(Math.max(max / unitMs - shown, shown - min / unitMs), digits, 'up')} ${unit}` };
 }

@@ -1,10 +1,9 @@
 import { setFlagsFromString } from 'node:v8';
 
 /**
- * From now on this process keeps V8's heap small: the nursery, where objects are born, as it begins (1 MB), and all else at
- * most a fifth larger than what is in use. Who leaves much behind and keeps little would make the nursery grow to 100 MB, and
- * whenever that is emptied the harness stalls: for a tenth of a second where the system has taken its pages away
- * meanwhile. `--max-semi-space-size` would do the same for it, but is read only when Node starts. Figures are in
+ * Keeps V8's heap small from now on: the young generation stays at its initial size (1 MB), and the rest at most 20% larger than what is in
+ * use. A process that allocates a lot and keeps little would grow the young generation to 100 MB, and each collection would stall firedrill,
+ * for 100 ms if the OS has reclaimed those pages. `--max-semi-space-size` would also limit it, but is only read at start-up. Figures are in
  * docs/decisions.md.
  */
 export function keepHeapSmall(): void {

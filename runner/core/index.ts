@@ -1,7 +1,4 @@
-/**
- * What everything else stands on: the clock, chance, errors and exit codes, and the plain data of platforms and plans.
- * It imports no other room.
- */
+/** The foundation of everything else: the clock, randomness, errors and exit codes, and the plain data of platforms and plans. It imports no other room. */
 export { timedOut, type Answer, type Value } from './answer.ts';
 export { hashOf, inKeyOrder } from './canonical.ts';
 export { DeadlineExceeded, realClock, withDeadline, type Clock } from './clock.ts';

@@ -1,17 +1,17 @@
 import type { Cluster } from './cluster.ts';
 
-/** The platform as the APIs tell it at one moment. */
+/** The platform as its APIs report it at one moment. */
 export interface Inventory {
   readonly instances: readonly Instance[];
   readonly groups: readonly Group[];
   readonly volumes: readonly Volume[];
-  /** Undefined when the environment names no etcd. */
+  /** Undefined if the environment has no etcd. */
   readonly etcd: EtcdState | undefined;
-  /** Left out where nothing that is planned needs it, or the environment names no Kubernetes. */
+  /** Absent if nothing in the plan needs it, or the environment has no Kubernetes. */
   readonly kubernetes?: Cluster | undefined;
   /**
-   * Those that commands can be run on, by `reach` of the environment: the machines that it lists, with their names as ids, and the
-   * instances above. Left out where it says no way.
+   * The machines that commands can run on through the environment's `reach`: those that it lists, with their names as ids, and the instances
+   * above. Absent without `reach`.
    */
   readonly machines?: readonly Instance[];
 }
@@ -19,24 +19,24 @@ export interface Inventory {
 export interface Instance {
   /** `i-…` */
   readonly id: string;
-  /** The `Name` tag, else the name of its Auto Scaling Group, which its replacement has as well, or the id. */
+  /** The `Name` tag; otherwise the name of its Auto Scaling Group, which its replacement shares; otherwise the id. */
   readonly name: string;
   readonly zone: string;
   /** `pending`, `running`, `shutting-down`, `terminated`, `stopping`, `stopped`. */
   readonly state: string;
   readonly address: string | undefined;
-  /** By which it may be known besides: those of all its interfaces, IPv6 included, and its name in the VPC. Left out by those that don't tell. */
+  /** Its other addresses: those of all its interfaces, including IPv6, and its private DNS name. Absent if not reported. */
   readonly addresses?: readonly string[];
-  /** Its secondary addresses and ranges of IPv4: where Kubernetes runs on it, those of pods. Left out by those that don't tell. */
+  /** Its secondary IPv4 addresses and prefixes, which on a Kubernetes node belong to pods. Absent if not reported. */
   readonly secondary?: readonly string[];
-  /** `subnet-…`; left out by those that don't tell. */
+  /** `subnet-…`; absent if not reported. */
   readonly subnet?: string;
-  /** Those of its other interfaces, where it has any elsewhere. */
+  /** The subnets of its other interfaces, if they differ. */
   readonly otherSubnets?: readonly string[];
-  /** The ARN of its instance profile; left out by those that have none, or don't tell. */
+  /** The ARN of its instance profile; absent if it has none, or it is not reported. */
   readonly profile?: string;
   readonly tags: Readonly<Record<string, string>>;
-  /** The roles of the environment file whose tags it carries. */
+  /** The roles from the environment file that its tags match. */
   readonly roles: readonly string[];
   /** The name of the Auto Scaling Group it belongs to. */
   readonly group: string | undefined;
@@ -47,28 +47,28 @@ export interface InstanceVolume {
   readonly id: string;
   readonly device: string;
   readonly deleteOnTermination: boolean;
-  /** The index of the EBS card that it is attached by, unless that is the first. */
+  /** The index of the EBS card that it is attached to, unless it is the first. */
   readonly card?: number;
-  /** Its system is on it. */
+  /** It is the root volume. */
   readonly isRoot?: true;
 }
 
 export interface Group {
   readonly name: string;
-  /** Its name in all of AWS, region and account included; left out by those that don't tell. */
+  /** Absent if not reported. */
   readonly arn?: string;
   readonly min: number;
   readonly max: number;
   readonly desired: number;
   readonly zones: readonly string[];
-  /** Those that it launches into; left out by those that don't tell. */
+  /** The subnets that it launches into; absent if not reported. */
   readonly subnets?: readonly string[];
   readonly tags: Readonly<Record<string, string>>;
   readonly roles: readonly string[];
   readonly members: readonly GroupMember[];
   /** Processes that are suspended, such as `Launch`. */
   readonly suspended: readonly string[];
-  /** What it launches from, as it is set: the version may be `$Default` or `$Latest`. Undefined when it uses no template. */
+  /** Its launch template as configured: the version may be `$Default` or `$Latest`. Undefined if it uses none. */
   readonly launchTemplate?: { readonly id: string; readonly version: string } | undefined;
 }
 
@@ -78,7 +78,7 @@ export interface GroupMember {
   /** `Pending`, `InService`, `Terminating`, … */
   readonly lifecycle: string;
   readonly healthy: boolean;
-  /** How many units of the group's desired capacity it counts for; left out: one. */
+  /** How many units of the group's desired capacity it counts for; defaults to one. */
   readonly weight?: number;
 }
 
@@ -89,21 +89,21 @@ export interface Volume {
   readonly zone: string;
   /** `creating`, `available`, `in-use`, … */
   readonly state: string;
-  /** The key that it is encrypted with; left out where it isn't. */
+  /** The key that it is encrypted with, if any. */
   readonly kmsKey?: string;
   /** It may be attached to several instances, of which `attachment` is only one. */
   readonly isMultiAttach?: true;
   readonly attachment: { readonly instanceId: string; readonly state: string; readonly device: string } | undefined;
 }
 
-/** One etcd member: what the member list says of it, and what it said itself. */
+/** One etcd member: its entry in the member list, and its own status. */
 export interface EtcdMember {
   /** Hexadecimal, as etcdctl prints it. */
   readonly id: string;
   readonly name: string;
   readonly learner: boolean;
   readonly clientUrls: readonly string[];
-  /** The host of the endpoint at which it answered, as the environment file has it; left out where there was none. */
+  /** The host of the endpoint at which it answered, as given in the environment file; absent if there was none. */
   readonly endpoint?: string;
   /** Undefined when it did not answer. */
   readonly status: EtcdStatus | undefined;
@@ -120,11 +120,11 @@ export interface EtcdStatus {
   readonly raftIndex: number;
   readonly dbSizeBytes: number;
   readonly version: string;
-  /** Those of the whole cluster that this member knows of; left out where there are none. */
+  /** The cluster's alarms that this member knows of; absent if there are none. */
   readonly alarms?: readonly EtcdAlarm[];
 }
 
-/** Raised by a member, and in force until a human disarms it. */
+/** Raised by a member, and active until someone disarms it. */
 export interface EtcdAlarm {
   /** `NOSPACE`, `CORRUPT` */
   readonly name: string;
@@ -134,23 +134,23 @@ export interface EtcdAlarm {
 export interface EtcdStranger {
   readonly endpoint: string;
   readonly why: string;
-  /** The id of the member that should answer there, where one is known by that address. */
+  /** The id of the member that should answer there, if one has that address. */
   readonly inPlaceOf?: string | undefined;
 }
 
 export interface EtcdState {
   readonly clusterId: string;
   readonly members: readonly EtcdMember[];
-  /** Endpoints of the environment file, as `host:port`, at which somebody answers who is no member; left out where there are none. */
+  /** Endpoints from the environment file, as `host:port`, at which a non-member answers; absent if there are none. */
   readonly strangers?: readonly EtcdStranger[];
 }
 
-/** Those of all its interfaces. */
+/** The subnets of all its interfaces. */
 export function subnetsOf({ subnet, otherSubnets = [] }: Pick<Instance, 'subnet' | 'otherSubnets'>): readonly string[] {
   return subnet === undefined ? otherSubnets : [subnet, ...otherSubnets];
 }
 
-/** The volumes of an instance besides that of its root. */
+/** An instance's volumes other than its root volume. */
 export function dataVolumes({ volumes }: Instance): Instance['volumes'] {
   return volumes.filter(({ isRoot }) => !isRoot);
 }

@@ -1,24 +1,24 @@
-/** What answers usually take, told from those just before a moment; milliseconds. */
+/** The usual latency, estimated from the answers just before a given moment; in milliseconds. */
 export interface UsualLatency {
   readonly median: number;
-  /** A question that is unanswered for longer than this is most likely not being answered. */
+  /** A request that is unanswered for longer than this is probably not being served. */
   readonly likely: number;
-  /** A question that is unanswered for longer than this is surely not being answered. */
+  /** A request that is unanswered for longer than this is certainly not being served. */
   readonly sure: number;
-  /** By how much the harness's own timers and reads may be late, which no answer shows. */
+  /** How late firedrill's own timers and reads may be, which no answer shows. */
   readonly slack: number;
 }
 
 const sampleSize = 200;
-/** Slower answers were held up by something: they don't tell what is usual. */
+/** Slower answers were held up by something and say nothing about the usual latency. */
 const heldUpAfterMs = 20;
 
 /**
- * Tells what is usual from the last {@link sampleSize} good answers, without those that waited out an outage.
+ * Estimates the usual latency from the last {@link sampleSize} good answers, excluding those that waited out an outage.
  *
- * @param latencies those of good answers, in the order of their arrival; milliseconds
+ * @param latencies of the good answers, in order of arrival; in milliseconds
  * @param everyMs the probe's interval
- * @returns a function of a number n: what was usual among the answers before the n-th
+ * @returns a function that gives the usual latency before the nth answer
  */
 export function usualLatencies(latencies: Float64Array, everyMs: number): (n: number) => UsualLatency {
   const overall = quantile(latencies.toSorted(), 0.5) ?? 0;
@@ -29,7 +29,7 @@ export function usualLatencies(latencies: Float64Array, everyMs: number): (n: nu
   const slack = 1 + everyMs / 10;
   let seen = 0;
   let asked = 0;
-  /** How many of those that were held up arrived before the n-th; mostly asked in order. */
+  /** How many held-up answers arrived before the nth; usually called in order. */
   const heldUpBefore = (n: number): number => {
     if (n < asked) seen = 0;
     asked = n;
@@ -37,7 +37,7 @@ export function usualLatencies(latencies: Float64Array, everyMs: number): (n: nu
     return seen;
   };
   return (n) => {
-    // At the very beginning there is nothing before: then those just after have to do.
+    // At the very start there are no earlier answers, so the next ones have to do.
     const before = Math.min(n, latencies.length);
     const until = Math.max(before - heldUpBefore(before), Math.min(20, usual.length));
     const sample = usual.slice(Math.max(0, until - sampleSize), until).sort();
@@ -65,11 +65,11 @@ export function ascending(a: number, b: number): number {
   return a - b;
 }
 
-/** What good answers took, in milliseconds; of requests, from when each was due. */
+/** The latency of good answers, in milliseconds; for requests, measured from when each was due. */
 export interface LatencySummary {
   readonly p50: number;
   readonly p99: number;
-  /** Of requests alone: single questions are too few for it. */
+  /** Only for requests: individual checks are too few. */
   readonly 'p99.9'?: number;
   readonly max: number;
 }

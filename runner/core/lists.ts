@@ -1,4 +1,4 @@
-/** Names in a row: `a, b, c`, and of many `a, b, c and 4 more`; `none` for an empty list. Nobody says `and 1 more`. */
+/** A list of names: `a, b, c`, or `a, b, c and 4 more` if there are many; `none` for an empty list. */
 export function listed(names: readonly string[], most = 12): string {
   if (names.length === 0) return 'none';
   return names.length > most + 1 ? `${names.slice(0, most).join(', ')} and ${names.length - most} more` : names.join(', ');

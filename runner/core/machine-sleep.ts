@@ -1,21 +1,21 @@
-/** What a machine tells of time, in milliseconds. */
+/** A machine's time sources, in milliseconds. */
 export interface TimeSources {
-  /** Nobody can set it. On Linux it stands still while the machine sleeps. */
+  /** Can't be set. On Linux it pauses while the machine sleeps. */
   monotonicMs(): number;
-  /** UTC. It is ahead after a sleep, and also when somebody has set it. */
+  /** UTC. It jumps after a sleep, and also when someone sets it. */
   wallMs(): number;
-  /** Since the machine was started, its sleep included. Nobody can set it, and it takes longer to read. */
+  /** The time since boot, including sleep. Can't be set, and is slower to read. */
   upMs(): number;
 }
 
-/** The clock on the wall has gone another way than monotonic time by so much: it is worth looking why. */
+/** If wall-clock and monotonic time diverge by this much, check why. */
 const noticedMs = 250;
-/** Less is what the sources differ by: some count whole seconds. Short sleeps add up until they are more. */
+/** Smaller differences are noise, as some sources count whole seconds. Short sleeps add up until they exceed this. */
 const shortestSleepMs = 1_500;
 
 /**
- * Monotonic time that goes on while the machine sleeps, so that deadlines hold over a closed laptop. A clock on the wall that is
- * set changes nothing: a jump of it is only the hint to ask for how long the machine has been up, which nobody can set.
+ * Monotonic time that keeps running while the machine sleeps, so that deadlines survive a closed laptop. Setting the wall clock changes
+ * nothing: a jump is only the cue to read the uptime, which can't be set.
  */
 export function countSleep({ monotonicMs, wallMs, upMs }: TimeSources): { now(): number; slept(): number } {
   const upAheadMs = upMs() - monotonicMs();

@@ -1,22 +1,22 @@
 import { isSecretName, withoutPasswords } from '../../scenarios/passwords.ts';
 import { ExpectedError } from './errors.ts';
 
-/** What stands where a secret stood. */
+/** The replacement for a secret. */
 export const masked = '***';
 
-/** Shorter values are in every text: taking them out would leave nothing to read. */
+/** Shorter values occur in almost any text: masking them would leave nothing readable. */
 const fewestCharacters = 4;
-/** A key in PEM has some thousand, a session token as well. */
+/** A PEM key has a few thousand characters, as does a session token. */
 const mostCharacters = 32_768;
-/** From this length on, a secret is also looked for in disguise; the base64 of less is in too many texts. */
+/** Secrets of at least this length are also searched for in encoded forms; the base64 of shorter ones matches too many texts. */
 const fewestInDisguise = 8;
-/** A line of a key is looked for by itself from this length on: shorter ones are `-----END` and the rest. */
+/** Lines of a key of at least this length are searched for individually; shorter ones are `-----END` and the like. */
 const fewestInALine = 16;
-/** Texts that come again, as the reasons of answers do, are not searched again. */
+/** Results for recurring texts, such as the reasons of answers, are cached. */
 const mostRemembered = 5_000;
 const longestRemembered = 200;
 
-/** A secret that is a part of these would make a journal unreadable, and an undo impossible. */
+/** Masking part of one of these words would make a journal unreadable, and an undo impossible. */
 const ownWords =
   'run.started plan phase baseline inject recover undo done fault.intent fault.injected fault.failed fault.undone observations blind ' +
   'milestone abort note notification delivered calls run.ended finished no-baseline aborted interrupted failed not-undone instance group volume member door ' +
@@ -24,38 +24,38 @@ const ownWords =
   'etcd-quorum kubernetes-api true false null';
 
 export interface SecretOptions {
-  /** Whose secret it is, for the refusal of one that can't be masked: `etcd.password`. */
+  /** The secret's name, for the error if it can't be masked: `etcd.password`. */
   readonly of: string;
   /** What is shown in its place; three asterisks when left out. */
   readonly shownAs?: string;
 }
 
 /**
- * The secrets of this process, and how to take them out of what leaves it. Journal, reports, output and errors go through
- * the same one: it grows while credentials come in, and hides a secret wherever it turns up, also where the platform echoes it.
+ * The secrets of this process, and how to remove them from its output. Journal, reports, output and errors all use the same mask. It grows as
+ * credentials are loaded, and hides a secret wherever it appears, even if the platform echoes it.
  */
 export interface Mask {
   /**
-   * From now on this value is hidden, as it is, in base64, in URLs, in JSON, in XML and in hexadecimal. An empty one is none.
+   * Hides this value from now on: as it is, in base64, in URLs, in JSON, in XML and in hex. An empty value is ignored.
    *
-   * @throws ExpectedError for a value that can't be hidden without spoiling all other texts
+   * @throws ExpectedError for a value that can't be hidden without garbling other texts
    */
   add(secret: string, options: SecretOptions): void;
-  /** The text without secrets: those that were added, and passwords in addresses. */
+  /** The text without secrets: those that were added, and passwords in URLs. */
   text(text: string): string;
   /** Plain data with every text in it masked, keys included; the same object when there was nothing to mask. */
   data<T>(value: T): T;
 }
 
 export function createMask(): Mask {
-  /** What is looked for, and what is shown in its place. */
+  /** What to search for, and its replacement. */
   const needles = new Map<string, string>();
   let longestFirst: [needle: string, shownAs: string][] | undefined;
   const remembered = new Map<string, string>();
 
-  /** One after another: as one expression, the forms of a few keys are more than a regular expression may hold. */
+  /** One at a time: the forms of just a few keys exceed the size limit of a regular expression. */
   const search = (given: string): string => {
-    // The longest first: of two secrets that begin alike the longer one must not leave its end behind.
+    // Longest first: of two secrets with the same prefix, the longer one must not leave its tail behind.
     longestFirst ??= [...needles].sort(([a], [b]) => b.length - a.length);
     let safe = given;
     for (const [needle, shownAs] of longestFirst) if (safe.includes(needle)) safe = safe.replaceAll(needle, () => shownAs);
@@ -86,7 +86,7 @@ export function createMask(): Mask {
   };
   return {
     add(secret, { of, shownAs = masked }) {
-      // Files end in a newline that is no part of the secret.
+      // Files end in a newline that is not part of the secret.
       const value = secret.trim();
       if (value === '' || needles.has(value)) return;
       const why = whyNotMaskable(value);
@@ -101,8 +101,8 @@ export function createMask(): Mask {
 }
 
 /**
- * A mask for what another program prints, which may repeat what it was given: it hides the values of arguments and variables that are
- * called as secrets are. That is a guess, so it is kept away from all other texts.
+ * A mask for another program's output, which may echo its input: it hides the values of arguments and variables whose names suggest a secret.
+ * That is a guess, so it is not applied to any other text.
  */
 export function maskForProgram(args: readonly string[], variables: Readonly<Record<string, string | undefined>>): Mask {
   const words = args.flatMap((arg) => arg.split(/\s+/));
@@ -116,24 +116,24 @@ export function maskForProgram(args: readonly string[], variables: Readonly<Reco
   return mask;
 }
 
-/** Why a value can't be kept out of texts, as what follows its name; undefined when it can. */
+/** Why a value can't be masked, as a phrase that follows its name; undefined if it can. */
 export function whyNotMaskable(secret: string): string | undefined {
   const value = secret.trim();
   if (value.length < fewestCharacters) {
-    return `has fewer than ${fewestCharacters} characters: so short a secret can't be kept out of journals and reports; use a longer one`;
+    return `has fewer than ${fewestCharacters} characters: such a short secret can't be kept out of journals and reports; use a longer one`;
   }
-  if (value.length > mostCharacters) return `has more than ${mostCharacters} characters, which is not a secret but some other file`;
-  if (ownWords.includes(value)) return "is one of firedrill's own words, or a part of one: it can't be kept out of journals and reports; use another one";
+  if (value.length > mostCharacters) return `has more than ${mostCharacters} characters, so it is probably not a secret but some other file`;
+  if (ownWords.includes(value)) return "is one of firedrill's own words, or part of one: it can't be kept out of journals and reports; use a different one";
   return undefined;
 }
 
-/** A secret as it may turn up. */
+/** All forms in which a secret may appear. */
 function formsOf(secret: string): Set<string> {
   const forms = new Set([secret]);
   const add = (form: string): void => {
     if (form.length >= fewestCharacters) forms.add(form);
   };
-  // Keys are many lines, and a message may show one of them, or have spaces for the breaks.
+  // Keys span many lines, and a message may show just one, or replace the line breaks with spaces.
   const lines = secret.split(/\r?\n/).filter((line) => line.length >= fewestInALine && !line.startsWith('-----'));
   for (const plain of [secret, ...(secret.includes('\n') ? [secret.replaceAll(/\s*\n\s*/g, ' '), ...lines] : [])]) {
     add(plain);
@@ -143,7 +143,7 @@ function formsOf(secret: string): Set<string> {
   return forms;
 }
 
-/** As programs write it into a URL, JSON (once, or JSON within JSON, by us or by Go), and XML. */
+/** As programs escape it in URLs, JSON (once or nested, by us or by Go) and XML. */
 function escapesOf(text: string): string[] {
   const inJson = (plain: string): string => JSON.stringify(plain).slice(1, -1);
   const byGo = (json: string): string => json.replaceAll(/[<>&\u2028\u2029]/g, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
@@ -158,9 +158,8 @@ function escapesOf(text: string): string[] {
 }
 
 /**
- * In base64, both alphabets, and in hexadecimal. Within a longer text, as the password in `user:password` of a basic
- * authorization, the base64 of the secret depends on where it begins: there are three, each less the characters at its ends that it
- * shares with its neighbours.
+ * In base64 (both alphabets) and in hex. Inside a longer text, such as `user:password` in basic auth, the secret's base64 depends on its
+ * offset: there are three variants, each without the end characters that it shares with its neighbours.
  */
 function disguisesOf(text: string): string[] {
   const bytes = Buffer.from(text);

@@ -1,8 +1,8 @@
-/** Tag values by which something is known, `*` allowed in each. All must match. */
+/** Tag values to match, each with optional `*` wildcards. All must match. */
 export type TagPatterns = Readonly<Record<string, string>>;
 type Tags = Readonly<Record<string, string>>;
 
-/** Whether the tags carry all that the patterns ask for. */
+/** Whether the tags match all patterns. */
 export function matchesPatterns(tags: Tags, patterns: TagPatterns): boolean {
   return Object.entries(patterns).every(([key, pattern]) => {
     const value = tags[key];
@@ -11,8 +11,8 @@ export function matchesPatterns(tags: Tags, patterns: TagPatterns): boolean {
 }
 
 /**
- * Whether a text is what a pattern says, in which `*` stands for any text. Each part is looked for once, behind the one before:
- * as a regular expression, a pattern of many stars could take years.
+ * Whether a text matches a pattern in which `*` stands for any text. Each part is searched for once, after the previous one: as a regular
+ * expression, a pattern with many stars could take years.
  */
 export function matchesPattern(value: string, pattern: string): boolean {
   const [first = '', ...parts] = pattern.split('*');
@@ -28,12 +28,12 @@ export function matchesPattern(value: string, pattern: string): boolean {
   return value.length - last.length >= from && value.endsWith(last);
 }
 
-/** The roles of the environment file that something with these tags has. */
+/** The roles from the environment file that these tags match. */
 export function rolesOf(tags: Tags, roles: Readonly<Record<string, TagPatterns>>): string[] {
   return Object.keys(roles).filter((role) => matchesPatterns(tags, roles[role]!));
 }
 
-/** What people call a machine: the first label of its name, such as `peer-3`; an address has no labels. */
+/** What people call a machine: the first label of its name, such as `peer-3`. IP addresses are kept whole. */
 export function shortName(name: string): string {
   if (/^[\d.]+$/.test(name)) return name;
   return /^[^.]+/.exec(name)?.[0] ?? name;

@@ -3,17 +3,17 @@ import { closeSync, constants, existsSync, lstatSync, openSync, renameSync, rmSy
 import { open, type FileHandle } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 
-/** What a run leaves is for its owner alone, whatever the umask: give these to all that makes a file or a folder. One that was there keeps its mode. */
+/** A run's files are for their owner only, whatever the umask: pass these whenever creating a file or folder. An existing one keeps its mode. */
 export const privateFile = { mode: 0o600 } as const;
 export const privateFolder = { recursive: true, mode: 0o700 } as const;
 
-/** Flags for `open` that add to a file, or make it, and fail where a link is in its place. */
+/** Flags for `open` that append to a file or create it, and fail on a symlink. */
 export const appendHere = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | (constants.O_NOFOLLOW ?? 0);
 
 type Content = string | Iterable<string>;
 
 /**
- * Writes a file beside its place and renames it. Nobody sees half of it, and a link in its place is replaced, not followed.
+ * Writes a temporary file next to the target and renames it. Readers never see a partial file, and a symlink is replaced, not followed.
  *
  * @throws the system's error
  */
@@ -24,15 +24,15 @@ export function replaceFile(path: string, content: Content, { mode }: { readonly
     renameSync(beside, path);
   } catch (error) {
     if (existsSync(beside)) rmSync(beside);
-    // The other name means nothing to whoever reads the message.
+    // The temporary name would mean nothing to the reader.
     if (error instanceof Error) error.message = error.message.replace(` -> '${path}'`, '').replace(beside, () => path);
     throw error;
   }
 }
 
 /**
- * The same for a path that the user has named. What they or root have put there is meant: a pipe or a device, such as `/dev/stdout`, is
- * written to, and a file keeps its mode. Other links are replaced: those that came with a checkout are the user's own, too.
+ * The same for a path that the user named. What they or root put there is intentional: a pipe or device, such as `/dev/stdout`, is written to,
+ * and a file keeps its mode. Other symlinks are replaced, since those from a checkout also belong to the user.
  *
  * @throws the system's error
  */
@@ -45,7 +45,7 @@ export function writeNamedFile(path: string, content: Content, { mode }: { reado
   try {
     replaceFile(path, parts, isMeant ? { mode: found.mode & 0o777 } : { mode });
   } catch (error) {
-    // A file that is mounted by itself, or lies in a folder that can't be written.
+    // The file is bind-mounted, or in a folder that isn't writable.
     if (!found?.isFile() || !['EBUSY', 'EACCES', 'EROFS'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
     writeInto(openSync(path, appendHere | constants.O_TRUNC, mode), parts);
   }
@@ -59,7 +59,7 @@ function writeInto(file: number, content: Content): void {
   }
 }
 
-/** Something at a path that this user has not put there as a file. */
+/** Something at a path that is not a regular file of this user. */
 export interface NotOurs {
   /** As in `/tmp/x belongs to another user (uid 1000)`. */
   readonly why: string;
@@ -68,9 +68,9 @@ export interface NotOurs {
 }
 
 /**
- * Looks whether what is at a path may be believed: it is this user's own file, or nothing. Links are not followed.
+ * Checks whether a path can be trusted: it is this user's own file, or doesn't exist. Symlinks are not followed.
  *
- * @throws the system's error when the path can't be looked at
+ * @throws the system's error when the path can't be checked
  */
 export function notOurs(path: string): NotOurs | undefined {
   const found = lstatSync(path, { throwIfNoEntry: false });
@@ -79,7 +79,7 @@ export function notOurs(path: string): NotOurs | undefined {
 }
 
 /**
- * The text of a file in a folder that others may write to as well; undefined when it isn't there, or not this user's own.
+ * Reads a file in a folder that others can write to; undefined if it is missing or not this user's own.
  *
  * @throws the system's error when it can't be read
  */
@@ -87,11 +87,11 @@ export function readOwn(path: string): Promise<string | undefined> {
   return readPlain(path, (found) => whyNotOurs(found) === undefined);
 }
 
-/** The same, whoever it belongs to: undefined when it isn't there, is a link or no file, or may not be read. */
+/** The same for any owner: undefined if it is missing, a symlink, not a regular file, or not readable. */
 export async function readPlain(path: string, isWanted = (found: Stats) => found.isFile()): Promise<string | undefined> {
   let file: FileHandle;
   try {
-    // Neither a link nor a pipe that nobody writes to may lead astray.
+    // Don't follow a symlink, or block on a pipe without a writer.
     file = await open(path, constants.O_RDONLY | (constants.O_NOFOLLOW ?? 0) | (constants.O_NONBLOCK ?? 0));
   } catch (error) {
     if (['ENOENT', 'ELOOP', 'EACCES', 'EPERM', 'ENXIO'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined;
@@ -105,13 +105,13 @@ export async function readPlain(path: string, isWanted = (found: Stats) => found
 }
 
 function whyNotOurs(found: Stats): string | undefined {
-  // Windows has no numbers for users.
+  // Windows has no uids.
   if (process.getuid && found.uid !== process.getuid()) return `belongs to another user (uid ${found.uid})`;
   if (found.isSymbolicLink()) return 'is a link, and links are not followed';
   return found.isFile() ? undefined : 'is not a file';
 }
 
-/** The top of the copy that `--env-from` has made of a branch, if a path is in one. */
+/** The root of the branch copy made by `--env-from`, if the path is in one. */
 export function branchCopyAround(path: string): string | undefined {
   return /^.*[/\\]firedrill[/\\]branches[/\\][0-9a-f]{40,64}(?=[/\\]|$)/.exec(path)?.[0];
 }

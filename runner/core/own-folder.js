@@ -1,18 +1,18 @@
-// Plain JavaScript: cli/main.js asks it before the cache of compiled code is on, when TypeScript would be slow to load.
+// Plain JavaScript: cli/main.js calls it before the compile cache is on, when TypeScript would be slow to load.
 import { lstatSync, mkdirSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, isAbsolute, join } from 'node:path';
 
 /**
- * A folder of this user's alone, mode 0700, for what firedrill keeps on this machine: `runtime` for what goes with the
- * processes that made it, such as locks; `cache` for what can be made again; `state` for what has to outlast a reboot. It is made
- * when it is missing.
+ * A private folder, mode 0700, for what firedrill keeps on this machine: `runtime` for what lives only as long as the
+ * processes that created it, such as locks; `cache` for what can be recreated; `state` for what must survive a reboot. It is created
+ * if it is missing.
  *
- * A folder that somebody else could have put there is passed over, and so is one in another user's home, as `sudo` may name it.
+ * A folder that someone else could have planted is skipped, as is one in another user's home, which `sudo` may point to.
  *
  * @param {'runtime' | 'cache' | 'state'} kind
  * @param {NodeJS.ProcessEnv} variables
- * @returns {string | undefined} undefined when there is none, as on a disk that can't be written
+ * @returns {string | undefined} undefined when there is none, as on a read-only disk
  */
 export function ownFolder(kind, variables) {
   const { FIREDRILL_RUNTIME_DIR: named, XDG_RUNTIME_DIR: runtime, XDG_STATE_HOME: state, XDG_CACHE_HOME: cache, HOME: home } = variables;
@@ -35,11 +35,11 @@ export function temporaryFolder({ TMPDIR: named }) {
 }
 
 /**
- * `firedrill` in a folder that has to be this user's as well.
+ * `firedrill` in a folder that must also belong to this user.
  *
- * @param {string | undefined} base what a variable of the XDG Base Directory Specification says
+ * @param {string | undefined} base the value of an XDG base directory variable
  * @param {string} [home]
- * @param {string} [usual] what is meant when it says nothing, in the home folder
+ * @param {string} [usual] the default, relative to the home folder
  */
 function below(base, home, usual) {
   const parent = base && isAbsolute(base) ? base : home && usual && isAbsolute(home) ? join(home, usual) : undefined;
@@ -53,14 +53,14 @@ function own(folder) {
   try {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
   } catch {
-    // Whatever keeps it from being made: another place may do.
+    // Whatever the reason, another location may work.
     return undefined;
   }
   return isOwn(folder) ? folder : undefined;
 }
 
 /**
- * Whether it is a folder, no link, and nobody else can look into it.
+ * Whether it is a real folder, not a symlink, that no other user can read.
  *
  * @param {string} folder
  */
@@ -70,7 +70,7 @@ function isOwn(folder) {
 }
 
 /**
- * Whether it, or the nearest folder above it that is there, belongs to this user, and no other may change it.
+ * Whether it, or its nearest existing ancestor, belongs to this user and is not writable by others.
  *
  * @param {string} folder
  * @returns {boolean}
@@ -83,10 +83,10 @@ function isSafeToMakeIn(folder) {
 
 /**
  * @param {import('node:fs').Stats} found
- * @param {number} forbidden what its mode may not have
+ * @param {number} forbidden the mode bits that must not be set
  */
 function belongsToUs({ uid, mode }, forbidden) {
-  // Where users have no numbers (Windows), each has folders that no other sees.
+  // Windows has no uids, and gives each user private folders.
   return !process.getuid || (uid === process.getuid() && (mode & forbidden) === 0);
 }
 
@@ -98,7 +98,7 @@ function look(how, path) {
   try {
     return how(path);
   } catch {
-    // It isn't there, or lies where this user may not look.
+    // It doesn't exist, or this user may not access it.
     return undefined;
   }
 }

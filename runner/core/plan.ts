@@ -2,49 +2,40 @@ import type { Target } from './target.ts';
 
 export type { Target };
 
-/** Somebody else draws which of these targets are hit. */
+/** Another system chooses which of these targets are hit. */
 export interface Draw {
-  /** What they call it. */
+  /** That system's name for the choice. */
   readonly by: string;
-  /** The ids of all that may be drawn. */
+  /** The ids of all candidates. */
   readonly of: readonly string[];
-  /** How many at the most. */
+  /** The most that it may choose. */
   readonly most: number;
 }
 
 /** What one fault would do now. Plain data: it goes into the journal as it is. */
 export interface FaultPlan {
   readonly targets: readonly Target[];
-  /** Left out where all targets are hit. Else these stand in the order in which losing them is worst. */
+  /** Absent if all targets are hit. Otherwise the targets are ordered with the worst to lose first. */
   readonly draws?: readonly Draw[];
-  /** In one sentence, what will be done to them, and what is expected to heal it. */
+  /** One sentence on what will be done to them, and what is expected to heal it. */
   readonly says: string;
-  /**
-   * All that `Fault.undo` needs, originals included, or null for a kill. Written to disk before the injection, so
-   * plain data too.
-   */
+  /** Everything that `Fault.undo` needs, including the originals, or null for a kill. It is written to disk before the injection, so it is plain data too. */
   readonly undo: UndoRecord | null;
-  /** How long the injection may take besides the usual time, where it has to wait for a permission, such as that of a disruption budget; milliseconds. */
+  /** Extra time that the injection may take when it has to wait, for example for a disruption budget. */
   readonly waitsMs?: number;
-  /** What the injection has to know besides the targets; left out where the undo record says it. */
+  /** What the injection needs besides the targets; absent if the undo record has it. */
   readonly settings?: Readonly<Record<string, unknown>>;
-  /** Those of the targets that no selection means, but that stand in the way; allowed by role in the drill's limits. */
+  /** The targets that were not selected but are hit anyway; allowed by role in the drill's limits. */
   readonly bystanders?: readonly Target[];
   /** The names of the Auto Scaling Groups that it changes, besides those of its targets. */
   readonly groups?: readonly string[];
-  /** Reasons, found by the fault itself, why this must not be done (a volume that would die with its instance, …). */
+  /** The fault's own reasons why this must not be done, such as a volume that would be deleted with its instance. */
   readonly objections: readonly string[];
-  /**
-   * Why nobody can see from outside whether it took effect; left out where that can be seen. `plan` says it beforehand, and
-   * without a service that noticed it there is no verdict of *held*.
-   */
+  /** Why its effect can't be observed from outside; absent if it can. `plan` says so in advance, and the verdict is only *held* if a service noticed the fault. */
   readonly unobservable?: string;
-  /**
-   * How things were while it was planned, for `Fault.observe` to compare with. No part of what is approved: a process has
-   * another number after each start.
-   */
+  /** The state at planning time, for `Fault.observe` to compare with. It is not part of the approval, since a PID changes with every restart. */
   readonly before?: Readonly<Record<string, unknown>>;
-  /** How long after the injection its effect may take to be seen, where that is longer than usual; milliseconds. */
+  /** How long after the injection its effect may take to show, if that is longer than usual. */
   readonly effectWithinMs?: number;
 }
 
@@ -53,7 +44,7 @@ export type UndoRecord = Readonly<Record<string, unknown>>;
 /** What a drill would hit, and why that is safe. Plain data. */
 export interface Plan {
   readonly faults: readonly PlannedFault[];
-  /** What would be done about them; left out of drills without responses. No sum is about what they touch. */
+  /** The responses to the faults; absent if the drill has none. What they touch counts towards no limit. */
   readonly responses?: readonly PlannedFault[];
   readonly blastRadius: BlastRadius;
   readonly quorum: QuorumSum | null;
@@ -66,22 +57,22 @@ export interface PlannedFault extends FaultPlan {
   readonly kind: string;
   /** When it starts, in words: `0s`, `1s`, `after zone`. */
   readonly when: string;
-  /** Its targets are taken one after another, each when the last is healthy again. */
+  /** Its targets are hit one at a time, each once the previous one is healthy again. */
   readonly rolling?: true;
 }
 
 export interface BlastRadius {
   readonly instances: number;
-  /** Of Kubernetes; left out where none is hit. */
+  /** Kubernetes counts; absent if none is hit. */
   readonly pods?: number;
   readonly nodes?: number;
-  /** Zones in which nothing of the roles that are hit stays. */
+  /** Zones in which no machine of the affected roles is left. */
   readonly zonesLost: readonly string[];
-  /** Members down at the worst moment, those that were down before included. */
+  /** Members down at the worst moment, including those that were already down. */
   readonly etcdMembersDown: number;
 }
 
-/** The quorum gate's sum: `voters - down - taken` must be at least `needed`. */
+/** The quorum check: `voters - down - taken` must be at least `needed`. */
 export interface QuorumSum {
   readonly voters: number;
   readonly down: number;

@@ -2,10 +2,10 @@ import { readFileSync, readlinkSync } from 'node:fs';
 import { ExpectedError, messageOf } from './errors.ts';
 
 /**
- * When a process of this machine started, which tells it from a later one with its number.
+ * When a local process started, which distinguishes it from a later one with the same PID.
  *
  * @returns field 22 of `/proc/<pid>/stat`, in clock ticks since boot; undefined when there is no such process, or no /proc
- * @throws ExpectedError when it can't be looked at
+ * @throws ExpectedError when it can't be inspected
  */
 export function startTimeOf(pid: number): number | undefined {
   let stat: string;
@@ -13,13 +13,13 @@ export function startTimeOf(pid: number): number | undefined {
     stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
   } catch (error) {
     if (['ENOENT', 'ESRCH'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined;
-    throw new ExpectedError(`process ${pid} can't be looked at: ${messageOf(error)}`);
+    throw new ExpectedError(`process ${pid} can't be inspected: ${messageOf(error)}`);
   }
-  // The second field is the program's name in parentheses, which may hold spaces: count from behind it.
+  // The second field is the program's name in parentheses, which may contain spaces, so count from its end.
   return Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19]);
 }
 
-/** Whether `/proc` shows the processes among which this one counts. In a lab it shows the lab's. */
+/** Whether `/proc` shows this process's own PID namespace. In a lab it shows the lab's. */
 export function seesProcesses(): boolean {
   try {
     return readlinkSync('/proc/self') === String(process.pid);

@@ -1,13 +1,13 @@
 import type { Clock } from './clock.ts';
 
-/** A timer that is later than this was held up by its own process: what came meanwhile lies unread. */
+/** A timer later than this was delayed by its own process, so incoming data is still unread. */
 const lateMs = 5;
 
 /**
- * Calls `task` at `atMs`, as {@link Clock.schedule} does; after a stall of the process, only once the sockets have
- * been read: Node runs timers first, and would take an answer that is there for silence.
+ * Calls `task` at `atMs`, like {@link Clock.schedule}, but after a stall only once the sockets have been read: Node runs timers first, and
+ * would mistake a waiting answer for silence.
  *
- * @returns a function that takes it back
+ * @returns a function that cancels it
  */
 export function scheduleOnceRead(clock: Clock, atMs: number, task: () => void): () => void {
   let takeBack = clock.schedule(atMs, () => {
@@ -17,8 +17,5 @@ export function scheduleOnceRead(clock: Clock, atMs: number, task: () => void): 
   return () => takeBack();
 }
 
-/**
- * How much longer than the question the calls below it may take, in milliseconds: their own deadlines know nothing of
- * stalls, so they must not come first.
- */
+/** How much longer than a check its underlying calls may take. Their own deadlines don't allow for stalls, so they must not expire first. */
 export const slackMs = 1000;

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-// What the schemas of the journal and of the report are made of.
+// The building blocks of the journal and report schemas.
 
 export const text = z.string();
 export const number = z.number();

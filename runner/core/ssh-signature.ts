@@ -6,13 +6,13 @@ import { text } from 'node:stream/consumers';
 import { time } from './durations.ts';
 import { ExpectedError, messageOf } from './errors.ts';
 
-/** What signatures are for, so that one that was made for git or a login is none here. */
+/** The signature namespace, so that a signature made for git or a login is not valid here. */
 const usualNamespace = 'firedrill';
 
-/** An agent that waits for somebody's word may never answer, and a run has to end. */
+/** An agent that waits for confirmation may never answer, and a run has to end. */
 const usualDeadlineMs = 60_000;
 
-/** What is signed: a text, or a file that is too long to be one. */
+/** What is signed: a string, or a stream for a large file. */
 export type Signed = string | Readable;
 
 interface How {
@@ -21,35 +21,35 @@ interface How {
   readonly deadlineMs?: number;
 }
 
-/** What became of looking at a signature. */
+/** The result of checking a signature. */
 export interface SignatureCheck {
-  /** The fingerprint of the key that made it, `SHA256:…`; null when it doesn't fit what was signed. */
+  /** The fingerprint of the signing key, `SHA256:…`; null if the signature doesn't match the data. */
   readonly key: string | null;
-  /** Who that is by the file of allowed signers; null when it doesn't say so, or there is none. */
+  /** The signer according to the allowed signers file; null if it isn't listed, or there is no file. */
   readonly signer: string | null;
 }
 
 /**
  * Signs as `ssh-keygen -Y sign -n firedrill` does.
  *
- * @param key a private key, or a public one whose other half the SSH agent has
- * @param how `asks`: a person is there, who may be asked for a passphrase on the terminal
- * @returns the signature, as a text of some lines
+ * @param key a private key, or a public key whose private key is in the SSH agent
+ * @param how `asks`: a person is present and may be prompted for a passphrase on the terminal
+ * @returns the signature, as multi-line text
  * @throws ExpectedError when that can't be done
  */
 export async function signWithSsh(signed: Signed, key: string, how: How = {}): Promise<string> {
   const { code, output, errors } = await sshKeygen(['-Y', 'sign', '-n', how.namespace ?? usualNamespace, '-f', key], signed, how);
   if (code === 0) return output;
-  const why = errors.split(/[\r\n]+/).findLast((line) => line !== '' && !line.startsWith('Signing data')) ?? `ssh-keygen ended with ${code}`;
-  throw new ExpectedError(`nothing can be signed with the key ${key}: ${why.replace('Enter passphrase: ', '')}; give an SSH key without a passphrase, or a public one whose other half ssh-agent has`);
+  const why = errors.split(/[\r\n]+/).findLast((line) => line !== '' && !line.startsWith('Signing data')) ?? `ssh-keygen exited with code ${code}`;
+  throw new ExpectedError(`cannot sign with the key ${key}: ${why.replace('Enter passphrase: ', '')}; give an SSH key without a passphrase, or a public key whose private key is in ssh-agent`);
 }
 
 /**
- * Tells who signed something.
+ * Finds out who signed something.
  *
  * @param signature the file that it is in
- * @param signers a file of allowed signers, as git has it; left out: any key will do, and nobody knows whose it is
- * @param atMs when it was signed, milliseconds since 1970: keys that have expired since were good then
+ * @param signers a file of allowed signers, in git's format; without it, any key is accepted and the signer is unknown
+ * @param atMs when it was signed, milliseconds since 1970: keys that have expired since were valid then
  * @throws ExpectedError when ssh-keygen or one of the files is missing
  */
 export async function checkSshSignature(signed: Signed, signature: string, { signers, atMs, namespace = usualNamespace }: { readonly signers?: string | undefined; readonly atMs?: number | undefined; readonly namespace?: string } = {}): Promise<SignatureCheck> {
@@ -59,7 +59,7 @@ export async function checkSshSignature(signed: Signed, signature: string, { sig
   if (signers !== undefined) {
     const found = await sshKeygen(['-Y', 'find-principals', ...when, '-s', signature, ...trusted], '');
     const unreadable = /^Unable to open allowed keys file.*/m.exec(found.errors);
-    if (unreadable) throw new ExpectedError(`${signers} can't be read: ${unreadable[0]}; give a file of allowed signers, as git has it`);
+    if (unreadable) throw new ExpectedError(`${signers} can't be read: ${unreadable[0]}; give an allowed signers file, as used by git`);
     signer = found.code === 0 ? found.output.split('\n')[0] : undefined;
   }
   const how = signer === undefined ? ['check-novalidate'] : ['verify', ...when, ...trusted, '-I', signer];
@@ -69,19 +69,19 @@ export async function checkSshSignature(signed: Signed, signature: string, { sig
 }
 
 async function sshKeygen(words: readonly string[], input: Signed, { asks = false, deadlineMs = usualDeadlineMs }: How = {}): Promise<{ code: number; output: string; errors: string }> {
-  // In a session of its own it has no terminal to ask for a passphrase: a run that nobody watches would wait for ever.
+  // In its own session it has no terminal to prompt for a passphrase, which would hang an unattended run.
   const child = spawn('ssh-keygen', words, { detached: !asks, stdio: ['pipe', 'pipe', 'pipe'], timeout: deadlineMs });
   try {
     const ended = once(child, 'close') as Promise<[number | null]>;
     const [[code], output, errors] = await Promise.all([ended, text(child.stdout), text(child.stderr), feed(input, child.stdin)]);
-    if (code === null) throw new Error(`it gave no answer within ${time(deadlineMs)}`);
+    if (code === null) throw new Error(`it did not answer within ${time(deadlineMs)}`);
     return { code, output, errors };
   } catch (error) {
-    throw new ExpectedError(`signatures need ssh-keygen of OpenSSH, and that failed: ${messageOf(error)}; see that it is installed, and that ssh-agent answers`, undefined, { cause: error });
+    throw new ExpectedError(`signatures need OpenSSH's ssh-keygen, which failed: ${messageOf(error)}; check that it is installed and that ssh-agent answers`, undefined, { cause: error });
   }
 }
 
-/** One that has refused its key has stopped reading: why is in what it said. */
+/** ssh-keygen stops reading if it rejects the key; the reason is in its output. */
 async function feed(input: Signed, stdin: NodeJS.WritableStream): Promise<void> {
   try {
     await pipeline(typeof input === 'string' ? Readable.from([input]) : input, stdin);
@@ -90,7 +90,7 @@ async function feed(input: Signed, stdin: NodeJS.WritableStream): Promise<void> 
   }
 }
 
-/** As ssh-keygen takes it: in this machine's time zone, `20261123101500`. */
+/** The format that ssh-keygen expects, in this machine's time zone: `20261123101500`. */
 function localTime(atMs: number): string {
   const at = new Date(atMs);
   return [at.getFullYear(), at.getMonth() + 1, at.getDate(), at.getHours(), at.getMinutes(), at.getSeconds()].map((part) => String(part).padStart(2, '0')).join('');

@@ -1,4 +1,4 @@
-/** What the clocks on the walls of a time zone show: `2026-10-25T01:30`. In the order of time as texts. */
+/** Local time in a time zone: `2026-10-25T01:30`. Sorts chronologically as text. */
 export type WallTime = string;
 
 const minuteMs = 60_000;
@@ -6,9 +6,9 @@ const dayMs = 24 * 60 * minuteMs;
 const formats = new Map<string, Intl.DateTimeFormat>();
 
 /**
- * What the clocks of a time zone show at a moment.
+ * The local time in a time zone at a given moment.
  *
- * @param timeZone of the IANA database
+ * @param timeZone an IANA name
  * @param atMs UTC, milliseconds since 1970
  */
 export function wallTimeAt(timeZone: string, atMs: number): WallTime {
@@ -16,17 +16,17 @@ export function wallTimeAt(timeZone: string, atMs: number): WallTime {
   return `${parts['year']}-${parts['month']}-${parts['day']}T${parts['hour']}:${parts['minute']}`;
 }
 
-/** When the clocks of a time zone show a time, and how often they do on that day. */
+/** When a local time occurs, and how often it does on that day. */
 export interface Moment {
-  /** The first time that they do; where they never do, the moment at which they are put forward past it. UTC, milliseconds since 1970. */
+  /** Its first occurrence; if it is skipped, the moment when the clocks go forward past it. UTC, milliseconds since 1970. */
   readonly atMs: number;
   readonly comes: 'once' | 'twice' | 'never';
 }
 
-/** When the clocks of a time zone show this. */
+/** When this local time occurs in a time zone. */
 export function momentOf(timeZone: string, wall: WallTime): Moment {
   const asUtcMs = utcOf(wall);
-  // What is shown differs from UTC by what holds a day before or a day after: no zone changes twice within that.
+  // The UTC offset is that of the day before or the day after: no zone changes twice within that time.
   const offsets = [-dayMs, dayMs].map((aside) => offsetAt(timeZone, asUtcMs + aside));
   const candidates = [...new Set(offsets.map((offsetMs) => asUtcMs - offsetMs))].sort((a, b) => a - b);
   const shown = candidates.filter((atMs) => wallTimeAt(timeZone, atMs) === wall);
@@ -34,17 +34,17 @@ export function momentOf(timeZone: string, wall: WallTime): Moment {
   return { atMs: firstPast(timeZone, wall, candidates[0]! - minuteMs, candidates.at(-1)! + minuteMs), comes: 'never' };
 }
 
-/** How far ahead of UTC its clocks are at a moment, in milliseconds. */
+/** How far a time zone is ahead of UTC at a given moment, in milliseconds. */
 export function offsetAt(timeZone: string, atMs: number): number {
   return utcOf(wallTimeAt(timeZone, atMs)) - Math.floor(atMs / minuteMs) * minuteMs;
 }
 
-/** A time on the wall, read as if it were UTC: milliseconds since 1970. */
+/** A local time read as if it were UTC, in milliseconds since 1970. */
 export function utcOf(wall: WallTime): number {
   return Date.parse(`${wall}:00Z`);
 }
 
-/** The first full minute at which the clocks show more than this, between two moments of which the second does. */
+/** The first full minute at which the local time is past this one; it is known to be by `afterMs`. */
 function firstPast(timeZone: string, wall: WallTime, beforeMs: number, afterMs: number): number {
   let [low, high] = [Math.floor(beforeMs / minuteMs), Math.ceil(afterMs / minuteMs)];
   while (high - low > 1) {

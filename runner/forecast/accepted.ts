@@ -3,13 +3,13 @@ import { isOnCalendar } from '../../scenarios/calendar.ts';
 import { matchesPattern } from '../core/index.ts';
 import type { Risk } from './risk.ts';
 
-const day = z.string().regex(/^\d{4}-\d\d-\d\d$/, { error: 'give a day, such as 2027-03-31' }).refine(isOnCalendar, { error: 'there is no such day' });
+const day = z.string().regex(/^\d{4}-\d\d-\d\d$/, { error: 'give a date, such as 2027-03-31' }).refine(isOnCalendar, { error: 'there is no such date' });
 
-/** The file of accepted risks, beside an environment file. */
+/** The file of accepted risks, next to an environment file. */
 export const acceptedSchema = z.strictObject({
   accepted: z.array(z.strictObject({
-    risk: z.string().min(1).describe('Its id, as `--json` has it; `*` matches any text'),
-    why: z.string().min(1).describe('Why it may stay'),
+    risk: z.string().min(1).describe('Its id, as shown by `--json`; `*` matches any text'),
+    why: z.string().min(1).describe('Why it is accepted'),
     until: day.describe('The last day on which it is accepted'),
   })),
 });
@@ -17,7 +17,7 @@ export const acceptedSchema = z.strictObject({
 export type Acceptance = z.output<typeof acceptedSchema>['accepted'][number];
 
 /**
- * Notes on each risk whether somebody has accepted it. One whose time is over counts again.
+ * Marks each risk that someone has accepted. A risk whose acceptance has expired counts again.
  *
  * @param today UTC: `2026-12-20`
  */

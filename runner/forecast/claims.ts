@@ -4,19 +4,19 @@ import { proofOf } from './risks/workloads.ts';
 import type { Service } from './services.ts';
 import type { Snapshot } from './snapshot.ts';
 
-/** Something that a forecast says and a drill can settle. */
+/** A prediction of the forecast that a drill can test. */
 export interface Claim {
-  /** That of its risk, or of its own. */
+  /** The id of its risk, or its own. */
   readonly id: string;
   readonly says: string;
   readonly proof: Proof & { readonly slo: string };
-  /** How that SLO ends where the claim is right. */
+  /** The verdict of that SLO if the claim is right. */
   readonly expects: 'broken' | 'held';
-  /** By the newest run that has settled it; left out where none has. */
+  /** The result of the newest run that settled it, if any. */
   readonly proven?: { readonly as: 'confirmed' | 'refuted'; readonly run: string };
 }
 
-/** What can be settled: each risk that a drill shows, and of services that should survive the loss of a zone, that they do. */
+/** The testable claims: each risk that a drill can demonstrate, and for services that should survive a zone loss, that they do. */
 export function claimsOf(snapshot: Snapshot, services: readonly { readonly service: Service; readonly forecast: ServiceForecast }[], risks: readonly Risk[]): Claim[] {
   const falls = risks.flatMap(({ id, says, proof }): Claim[] => (proof?.slo === undefined ? [] : [{ id, says, proof: { ...proof, slo: proof.slo }, expects: 'broken' }]));
   const fallen = new Set(risks.flatMap(({ service, takesDown }) => (takesDown && service !== undefined ? [service] : [])));
@@ -24,27 +24,27 @@ export function claimsOf(snapshot: Snapshot, services: readonly { readonly servi
     const [worst] = zones.filter(({ state }) => state === 'weaker').sort((a, b) => a.left - b.left);
     const zone = worst?.things[0]?.name;
     const { proof } = zone === undefined || fallen.has(id) ? {} : proofOf(service, zone, snapshot);
-    return proof?.slo === undefined ? [] : [{ id: `survives ${id}`, says: `${name} goes on without its pods in ${zone}`, proof: { ...proof, slo: proof.slo }, expects: 'held' }];
+    return proof?.slo === undefined ? [] : [{ id: `survives ${id}`, says: `${name} survives losing its pods in ${zone}`, proof: { ...proof, slo: proof.slo }, expects: 'held' }];
   });
   return [...falls, ...stands];
 }
 
-/** A run that has ended, as far as it can settle a claim. */
+/** A finished run, reduced to what can settle a claim. */
 export interface ProvingRun {
   readonly run: string;
   readonly environment: string;
   readonly drill: string;
   /** The values of its parameters. */
   readonly set: Readonly<Record<string, string>>;
-  /** By their names. */
+  /** By name. */
   readonly slos: Readonly<Record<string, 'held' | 'broken' | 'inconclusive'>>;
-  /** Nobody can say what came of it as a whole: then nothing of it has held. */
+  /** The run as a whole was inconclusive, so none of its SLOs counts as held. */
   readonly inconclusive: boolean;
 }
 
 /**
- * Notes on each claim what a run has shown. That a service falls is confirmed by a run in whatever zone it stood then: what was killed
- * may have come back in another one.
+ * Marks each claim with what a run has shown. That a service goes down is confirmed by a run in whichever zone it was in then, since the
+ * killed pods may have come back in another one.
  *
  * @param runs the newest first
  */
@@ -56,17 +56,17 @@ export function settle(claims: readonly Claim[], runs: readonly ProvingRun[], en
       const { zone, ...rest } = set;
       if (!Object.entries(rest).every(([name, value]) => run.set[name] === value)) return false;
       if (run.slos[slo] === 'broken' && claim.expects === 'broken') return true;
-      // What was lost elsewhere, and held, says nothing of this zone.
+      // Surviving the loss of another zone says nothing about this one.
       return run.set['zone'] === zone && (run.slos[slo] === 'broken' || (run.slos[slo] === 'held' && !run.inconclusive));
     });
     return decisive ? { ...claim, proven: { as: decisive.slos[slo] === claim.expects ? 'confirmed' : 'refuted', run: decisive.run } } : claim;
   });
 }
 
-/** How many drills one proof runs: of those that say something falls, and of those that say it stands. */
+/** How many drills one proof runs, for claims that something goes down and claims that it survives. */
 const most = { broken: 4, held: 2 } as const;
 
-/** The claims that matter most and that nothing has settled yet. */
+/** The most important claims that are not settled yet. */
 export function mostImportant(claims: readonly Claim[]): Claim[] {
   const open = claims.filter(({ proven }) => proven === undefined);
   return (['broken', 'held'] as const).flatMap((expected) => open.filter(({ expects }) => expects === expected).slice(0, most[expected]));

@@ -3,15 +3,15 @@ import type { ServiceForecast } from './forecast.ts';
 import type { Forecast } from './report.ts';
 import type { Risk } from './risk.ts';
 
-/** What differs between two forecasts, in a sentence without its end. */
+/** One difference between two forecasts, as a sentence without a full stop. */
 export interface Difference {
   readonly service: string;
   readonly says: string;
 }
 
-/** What a change has made of a platform. */
+/** The effect of a change on a platform. */
 export interface Comparison {
-  /** When the other one was seen, UTC. */
+  /** When the earlier forecast was read, in UTC. */
   readonly before: string;
   readonly worse: readonly Difference[];
   readonly better: readonly Difference[];
@@ -19,7 +19,7 @@ export interface Comparison {
   readonly goneRisks: readonly Risk[];
 }
 
-/** Sets two forecasts side by side. What only one of them could tell is no difference. */
+/** Compares two forecasts. What only one of them knows is not a difference. */
 export function compareForecasts(before: Forecast, after: Forecast): Comparison {
   const was = new Map(before.services.map((service) => [service.id, service]));
   const [worse, better]: [Difference[], Difference[]] = [[], []];
@@ -29,17 +29,17 @@ export function compareForecasts(before: Forecast, after: Forecast): Comparison 
     if (!old || old.unknown !== undefined || service.unknown !== undefined) continue;
     for (const [what, then, now] of cellsOf(old, service, before, after)) {
       const [was, is] = [stateOf(then), stateOf(now)];
-      // That other replicas are lost than before is no change for the worse.
+      // Losing different replicas than before is not a regression.
       if (was === 'unknown' || is === 'unknown' || isBad(was) === isBad(is)) continue;
-      note(service.name, isBad(is) ? 1 : -1, `with ${what} lost it was ${was}, and is ${is}`);
+      note(service.name, isBad(is) ? 1 : -1, `with ${what} lost it was ${was}, and is now ${is}`);
     }
     const [fewest, least] = [fewestOf(old), fewestOf(service)];
-    if (fewest !== least) note(service.name, fewest - least, `${thingsText(fewest)} had to fail to take it down, and now ${thingsText(least)}`);
+    if (fewest !== least) note(service.name, fewest - least, `${thingsText(fewest)} had to fail to take it down; now it takes ${thingsText(least)}`);
   }
   return { before: before.seenAt, worse, better, newRisks: missingIn(before, after.risks), goneRisks: missingIn(after, before.risks) };
 }
 
-/** The risks that a forecast doesn't have, though it could tell of them. */
+/** The risks that a forecast doesn't have, although it read the parts that would show them. */
 function missingIn({ risks, unread, unasked = [] }: Forecast, others: readonly Risk[]): Risk[] {
   const ids = new Set(risks.map(({ id }) => id));
   return others.filter(({ id, part }) => !ids.has(id) && (part === undefined || (unread[part] === undefined && !unasked.includes(part))));
@@ -61,14 +61,14 @@ function cellsOf(old: ServiceForecast, now: ServiceForecast, before: Forecast, a
       const then = oldCells[oldNames.indexOf(name)];
       return then ? [[what(name), then, cells[index]!]] : [];
     });
-  // What goes with any machine goes with one of some role, and its pods are all on one node.
+  // A service that goes down with one machine also does with one of some role, and has all its pods on one node: report that once.
   const isTold = one.some(([, then, is]) => isBad(then.state) !== isBad(is.state));
-  const mesh: [string, Compared, Compared][] = old.withoutMesh && now.withoutMesh ? [["the mesh's daemon of a node", old.withoutMesh, now.withoutMesh]] : [];
+  const mesh: [string, Compared, Compared][] = old.withoutMesh && now.withoutMesh ? [["the mesh daemon on one node", old.withoutMesh, now.withoutMesh]] : [];
   const finer = isTold ? [] : [...inBoth(after.roles, before.roles, now.roles, old.roles, (role) => `one machine of role ${role}`), ...mesh];
   return [...one, ...control, ...finer, ...inBoth(after.zones, before.zones, now.zones, old.zones)];
 }
 
-/** How many things have to fail at once; one more than are looked for where none of those sets does it. */
+/** How many things must fail at once; one more than the search limit if no set was found. */
 function fewestOf({ smallest }: ServiceForecast): number {
   return Math.min(4, ...smallest.map(({ things }) => things.length));
 }

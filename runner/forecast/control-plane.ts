@@ -3,18 +3,18 @@ import type { Room } from './room.ts';
 
 /** The nodes that the API server and its etcd run on. */
 export interface ControlPlane {
-  /** Those that work. */
+  /** The working nodes. */
   readonly places: readonly Place[];
-  /** With fewer it has no majority: nothing is scheduled, and nothing is replaced. */
+  /** The majority. With fewer, nothing is scheduled or replaced. */
   readonly needs: number;
   /** How many there are. */
   readonly wants: number;
 }
 
-/** What labels them. Where etcd has nodes of its own, those need the majority. */
+/** The labels of these nodes. If etcd has its own nodes, those need the majority. */
 const roles = ['node-role.kubernetes.io/etcd', 'node-role.kubernetes.io/control-plane', 'node-role.kubernetes.io/master'];
 
-/** Undefined where the cluster shows none, as where somebody else runs them. */
+/** Undefined if the cluster shows none, as with a managed control plane. */
 export function controlPlaneOf({ nodes }: Pick<Room, 'nodes'>): ControlPlane | undefined {
   const own = roles.map((role) => nodes.filter(({ node }) => role in node.labels)).find((some) => some.length > 0);
   if (!own) return undefined;

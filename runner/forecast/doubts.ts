@@ -5,16 +5,16 @@ import type { Service } from './services.ts';
 import type { Snapshot } from './snapshot.ts';
 
 export interface Doubts {
-  /** What a failure may do to services that lose nothing by it themselves; undefined where nothing speaks for that. */
+  /** How a failure may harm a service that loses no replicas itself; undefined if there is no sign of that. */
   about(service: Service, things: readonly Thing[]): string | undefined;
-  /** Of these places those whose loss may harm services that have nothing there: whoever is harmed by that of any is by one of them. */
+  /** The places whose loss may harm services that have nothing there. A service that the loss of any place harms is harmed by one of these. */
   suspectsAmong(places: readonly Place[]): Place[];
 }
 
-/** Where a cluster's own name server is found. */
+/** The Service of the cluster's DNS. */
 const nameServer = { namespace: 'kube-system', name: 'kube-dns' } as const;
 
-/** What resolves names in the cluster; none where that is not known. */
+/** The workloads behind the cluster's DNS; empty if unknown. */
 export function nameServersAmong(services: readonly Service[], snapshot: Pick<Snapshot, 'services'>): Service[] {
   const behind = snapshot.services.find(({ namespace, name }) => namespace === nameServer.namespace && name === nameServer.name);
   return services.filter(({ id }) => behind?.workloads.some((ref) => id === `${nameServer.namespace}/${ref}`));
@@ -26,8 +26,8 @@ export function doubtsOn(snapshot: Snapshot, services: readonly Service[], room:
   const takesNames = (things: readonly Thing[]): boolean => dns.length > 0 && dns.every((one) => lossOf(one, things).state === 'down');
   const about: Doubts['about'] = (service, things) => {
     if (!service.pod) return undefined;
-    if (!dns.includes(service) && takesNames(things)) return 'names are not resolved meanwhile: the name server of the cluster is down';
-    return snapshot.needs[service.pod.needs]!.priority < mayEvict(things) ? 'more important pods may take its place' : undefined;
+    if (!dns.includes(service) && takesNames(things)) return 'names do not resolve in the meantime: the cluster DNS is down';
+    return snapshot.needs[service.pod.needs]!.priority < mayEvict(things) ? 'pods with a higher priority may preempt it' : undefined;
   };
   return {
     about,
@@ -43,9 +43,7 @@ export function doubtsOn(snapshot: Snapshot, services: readonly Service[], room:
   };
 }
 
-/**
- * Pods that look for a new node may put less important ones out of theirs. Tells of a failure the priority below which that may happen.
- */
+/** Pods that need a new node may preempt others. For a failure, returns the priority below which that may happen. */
 function evictions(snapshot: Snapshot, room: Room, returns: Returns): (things: readonly Thing[]) => number {
   const priorities = new Set(snapshot.needs.map(({ priority }) => priority));
   const least = Math.min(...priorities);

@@ -4,25 +4,25 @@ import { candidatesFor, movedBy, surelyFits, type Candidate, type Room } from '.
 import { unreadOf, type Service } from './services.ts';
 import type { PodNeeds, SeenGroup, SeenPod, Snapshot } from './snapshot.ts';
 
-/** What becomes of a service that is down. */
+/** How a service that is down comes back. */
 export type Back =
-  /** Nodes that are left take it over. */
+  /** It moves to the remaining nodes. */
   | 'elsewhere'
   /** Its machines are replaced by their groups. */
   | 'replaced'
-  /** Not before what has failed is back. */
+  /** Not until what failed is back. */
   | 'stays'
   | 'unknown';
 
 export interface Effect {
   readonly state: 'fine' | 'weaker' | 'down' | 'unknown';
-  /** How many of its replicas go on working: the least, where that can't be told. */
+  /** How many of its replicas keep working; the minimum if that is uncertain. */
   readonly left: number;
-  /** Only where it is down. */
+  /** Only set if it is down. */
   readonly back?: Back;
-  /** About when that begins, in milliseconds from the failure; only for `elsewhere`. */
+  /** Roughly when that starts, in milliseconds after the failure; only for `elsewhere`. */
   readonly afterMs?: number;
-  /** Why it is unknown, or what became of it is. */
+  /** Why the state, or how it comes back, is unknown. */
   readonly why?: string;
 }
 
@@ -31,7 +31,7 @@ export interface Cell extends Effect {
   readonly things: readonly Thing[];
 }
 
-/** What a service loses at once when these fail together, before anything is replaced. */
+/** What a service loses immediately when these fail together, before anything is replaced. */
 export function lossOf({ replicas, besides, needs, unknown }: Pick<Service, 'replicas' | 'besides' | 'needs' | 'unknown'>, things: readonly Thing[]): Effect {
   if (unknown !== undefined) return { state: 'unknown', left: 0, why: unknown };
   const own = lossAmong(replicas, needs, things);
@@ -55,7 +55,7 @@ function lossAmong(replicas: readonly Place[], needs: number, things: readonly T
   return { state: lost === 0 ? 'fine' : 'weaker', left };
 }
 
-/** Tells what becomes of a service whose machines have failed. */
+/** Predicts how a service comes back after its machines fail. */
 export interface Returns {
   /** The nodes that could take one more pod like this now. */
   candidates(pod: SeenPod): readonly Candidate[];
@@ -67,7 +67,7 @@ export function returnsOn(snapshot: Snapshot, room: Room): Returns {
   const groups = new Map(snapshot.groups.map((group) => [group.name, group]));
   const known = new Map<string, readonly Candidate[]>();
   const candidates: Returns['candidates'] = (pod) => {
-    // Pods of one workload that have no disks of their own ask all for the same.
+    // Pods of one workload without their own volumes all have the same needs.
     const key = [pod.needs, ...(pod.claims ?? []).map((claim) => `${pod.namespace}/${claim}`)].join();
     const found = known.get(key) ?? candidatesFor(pod, room, volumes);
     known.set(key, found);
@@ -76,16 +76,16 @@ export function returnsOn(snapshot: Snapshot, room: Room): Returns {
   const control = controlPlaneOf(room);
   const backOf: Returns['of'] = (service, things) => {
     const { pod } = service;
-    if (pod && pod.workload === undefined) return { back: 'stays', why: 'nothing makes this pod again' };
+    if (pod && pod.workload === undefined) return { back: 'stays', why: 'nothing recreates this pod' };
     const left = pod ? candidates(pod).filter(({ place }) => isLost(place, things) === false) : [];
     if (!pod || left.length === 0) return withNewMachines(service, things, groups, snapshot);
-    if (control && lossAmong(control.places, control.needs, things).state === 'down') return { back: 'unknown', why: 'the control plane has no majority then, and may start nothing anew' };
+    if (control && lossAmong(control.places, control.needs, things).state === 'down') return { back: 'unknown', why: 'the control plane would lose its majority, and may not start new pods' };
     const doubt = doubtAbout(pod, snapshot);
     if (doubt !== undefined) return { back: 'unknown', why: doubt };
     const needs = snapshot.needs[pod.needs]!;
     const staysMs = staysOnLostNodeMs(needs);
-    if (staysMs === Infinity) return { back: 'unknown', why: 'it tolerates a lost node without end, and makes no new pod before that is removed from the cluster' };
-    return surelyFits(left, needs, movedBy(things, room)) ? { back: 'elsewhere', afterMs: noticedAfterMs + staysMs } : { back: 'unknown', why: 'others may take the room that is left' };
+    if (staysMs === Infinity) return { back: 'unknown', why: 'it tolerates an unreachable node indefinitely, so no new pod is created until that node is removed from the cluster' };
+    return surelyFits(left, needs, movedBy(things, room)) ? { back: 'elsewhere', afterMs: noticedAfterMs + staysMs } : { back: 'unknown', why: 'other pods may use up the remaining capacity' };
   };
   const isLostWith = ({ node = '' }: SeenPod, things: readonly Thing[]): boolean => {
     const place = room.byName.get(node)?.place;
@@ -98,43 +98,43 @@ export function returnsOn(snapshot: Snapshot, room: Room): Returns {
       const answers = lost.length > 0 ? lost.map((pod) => backOf({ ...service, pod }, things)) : [backOf(service, things)];
       const answer = answers.find(({ back }) => back !== 'stays') ?? answers[0]!;
       const doubt = doubtAfterReturn[service.kind];
-      // Pods are registered anew by whoever has registered them.
+      // New pods are registered by whatever registered the old ones.
       const isSure = doubt === undefined || answer.back === 'stays' || answer.back === 'unknown' || (service.kind === 'targets' && answer.back === 'elsewhere');
       return isSure ? answer : { back: 'unknown', why: doubt };
     },
   };
 }
 
-/** What has to happen besides when there are new machines or pods in place of the lost ones. */
+/** What else has to happen once the lost machines or pods are replaced. */
 const doubtAfterReturn: Readonly<Partial<Record<Service['kind'], string>>> = {
-  targets: 'a new machine has to be registered there first',
-  topic: 'a new broker has to get the data of the lost one first',
+  targets: 'a new machine has to be registered as a target first',
+  topic: 'a new broker has to replicate the data of the lost one first',
 };
 
-/** With the cluster's usual settings: the last sign of life is 40 s old then, or 50 s in newer versions. */
+/** With default settings, a node counts as lost 40 s after its last heartbeat, or 50 s in newer versions. */
 const noticedAfterMs = 45_000;
 const unreachable = 'node.kubernetes.io/unreachable';
 
-/** How long a pod is left on a node that is not heard of any more, before another one is made. */
+/** How long a pod stays on an unreachable node before it is replaced. */
 function staysOnLostNodeMs({ tolerations }: PodNeeds): number {
   const own = tolerations.filter(({ key, operator, effect }) => (key === unreachable || (!key && operator === 'Exists')) && (!effect || effect === 'NoExecute'));
   return own.length === 0 ? 0 : 1_000 * Math.min(...own.map(({ seconds = Infinity }) => seconds));
 }
 
-/** What could keep a pod from a node that has room for it. */
+/** What could keep a pod off a node that has room for it. */
 function doubtAbout(pod: SeenPod, snapshot: Snapshot): string | undefined {
   const unclear = snapshot.needs[pod.needs]!.unclear;
-  if (unclear !== undefined) return `its ${unclear} may keep it from the nodes that are left`;
-  if (pod.workload?.startsWith('statefulset/')) return 'a StatefulSet makes no new pod before its lost node is removed from the cluster';
+  if (unclear !== undefined) return `its ${unclear} may keep it off the remaining nodes`;
+  if (pod.workload?.startsWith('statefulset/')) return 'a StatefulSet creates no new pod until the lost node is removed from the cluster';
   if (pod.claims !== undefined && snapshot.unread.volumes !== undefined) return unreadOf(snapshot, 'volumes');
-  return snapshot.namespaces === undefined ? undefined : 'pods of other namespaces were not read, and need room as well';
+  return snapshot.namespaces === undefined ? undefined : 'pods in other namespaces were not read, and they need capacity too';
 }
 
-/** Nothing that is left can run it: it takes the machines again, or new ones in their place. */
+/** No remaining node can run it: it needs the machines back, or replacements. */
 function withNewMachines({ replicas, needs, kind }: Service, things: readonly Thing[], groups: ReadonlyMap<string, SeenGroup>, snapshot: Snapshot): ReturnType<Returns['of']> {
   const unread = unreadOf(snapshot, 'groups', 'templates');
   if (unread !== undefined) return { back: 'unknown', why: unread };
-  if (groups.size === 0) return { back: 'unknown', why: 'whether anything replaces its machines is not known' };
+  if (groups.size === 0) return { back: 'unknown', why: 'it is not known whether anything replaces its machines' };
   const lostZones = things.flatMap((thing) => (thing.kind === 'zone' ? [thing.name] : []));
   let [there, elsewhere] = [0, 0];
   let why: string | undefined;
@@ -145,7 +145,7 @@ function withNewMachines({ replicas, needs, kind }: Service, things: readonly Th
     if (isLost(place, things) === false) there += 1;
     else if (!group || blocked !== undefined) continue;
     else if (!lostZones.includes(place.zone ?? '')) there += 1;
-    // The data of a member are in its zone.
+    // A member's data is tied to its zone.
     else if (kind !== 'etcd' && group.zones.some((zone) => !lostZones.includes(zone))) elsewhere += 1;
   }
   if (there >= needs) return { back: 'replaced' };

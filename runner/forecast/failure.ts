@@ -1,22 +1,22 @@
-/** Where something runs: a node of Kubernetes, or another machine. It fails as a whole. */
+/** Where something runs: a Kubernetes node or another machine. It fails as a whole. */
 export interface Place {
   readonly kind: 'node' | 'machine';
   readonly name: string;
-  /** Undefined where it is not known; `''` where the platform has no zones. */
+  /** Undefined if unknown; `''` if the platform has no zones. */
   readonly zone: string | undefined;
   /** The Auto Scaling Group of its machine. */
   readonly group?: string | undefined;
-  /** Those that the environment file gives its machine; left out where they are not known. */
+  /** Its machine's roles in the environment file; absent if unknown. */
   readonly roles?: readonly string[];
 }
 
-/** One thing that may fail, and all that is in it. */
+/** One thing that may fail, with everything in it. */
 export interface Thing {
   readonly kind: 'zone' | Place['kind'];
   readonly name: string;
 }
 
-/** Whether the place is lost when these fail together; undefined where that can't be told. */
+/** Whether the place is lost when these fail together; undefined if unknown. */
 export function isLost(place: Place, things: readonly Thing[]): boolean | undefined {
   let isKnown = true;
   for (const { kind, name } of things) {

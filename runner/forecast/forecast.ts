@@ -11,7 +11,7 @@ import { smallestOfAny } from './smallest.ts';
 import type { Snapshot } from './snapshot.ts';
 import { lossWithoutApi, type WithoutApi } from './without-api.ts';
 
-/** A failure that takes a service down, and what comes after. */
+/** A failure that takes a service down, and how it comes back. */
 export interface Downfall {
   readonly things: readonly Thing[];
   readonly back: Back;
@@ -25,31 +25,31 @@ export interface ServiceForecast {
   readonly kind: Service['kind'];
   readonly wants: number;
   readonly needs: number;
-  /** How many work now. */
+  /** How many replicas are working now. */
   readonly works: number;
-  /** Where those are. */
+  /** Where they run. */
   readonly at: readonly string[];
-  /** Of a topic: where the copies of its other partitions are, each of which needs as many. */
+  /** For a topic: where the replicas of its other partitions are; each partition needs the same number. */
   readonly besides?: readonly (readonly string[])[];
-  /** Why nothing can be told of it. */
+  /** Why there is no forecast for it. */
   readonly unknown?: string;
-  /** Each zone, in their order. */
+  /** One cell per zone, in order. */
   readonly zones: readonly Cell[];
-  /** The machine or node whose loss is the worst for it; undefined where it has none. */
+  /** The machine or node whose loss hurts it most; undefined if it has none. */
   readonly worst?: Cell;
-  /** Of the machines of each role, in their order, the one whose loss is the worst for it. */
+  /** For each role, in order, the machine whose loss hurts it most. */
   readonly roles: readonly Cell[];
-  /** With the mesh's daemon of a node lost; left out where no pods are seen to send through one. */
+  /** With the mesh daemon on one node lost; absent if no pods are seen to use one. */
   readonly withoutMesh?: WithoutMesh;
-  /** With a majority of the control plane lost; left out where the cluster shows no such nodes. */
+  /** With a majority of the control plane lost; absent if the cluster shows no such nodes. */
   readonly withoutApi?: WithoutApi;
-  /** All failures of up to three things that take it down, and of which no part would. One without things: it is down now. */
+  /** All minimal failures of up to three things that take it down. An empty one means that it is down now. */
   readonly smallest: readonly Downfall[];
   /** Why there may be others. */
   readonly incomplete?: string;
 }
 
-/** A platform and its services, as they stand against failures. */
+/** A platform's services, and how they would stand up to failures. */
 export interface Outlook {
   readonly places: Places;
   readonly services: readonly Service[];
@@ -57,11 +57,11 @@ export interface Outlook {
   readonly room: Room;
   readonly control: ControlPlane | undefined;
   readonly mesh: Mesh | undefined;
-  /** What a failure does to a service, and what comes after. */
+  /** What a failure does to a service, and how it comes back. */
   effectOn(service: Service, things: readonly Thing[]): Effect;
 }
 
-/** What would break, from what was read of a platform. Pure. */
+/** What would break, based on a snapshot of the platform. Pure. */
 export function outlookOf(snapshot: Snapshot): Outlook {
   const places = placesOf(snapshot);
   const services = servicesOf(snapshot, places);
@@ -85,12 +85,12 @@ function effectOf(service: Service, things: readonly Thing[], returns: Returns, 
   const loss = lossOf(service, things);
   if (loss.state === 'down') return { ...loss, ...returns.of(service, things) };
   const alone = loss.state === 'weaker' ? zonesLeftAlone(service, things) : [];
-  if (alone.length > 0) return { ...loss, why: `nothing answers in ${alone.join(', ')} until DNS leaves it out: its load balancer sends to no other zone` };
+  if (alone.length > 0) return { ...loss, why: `nothing answers in ${alone.join(', ')} until DNS drops that zone: its load balancer does not send across zones` };
   const why = loss.state === 'unknown' ? undefined : doubts.about(service, things);
   return why === undefined ? loss : { ...loss, state: 'unknown', why };
 }
 
-/** The zones that are there, and have lost all that answers in them. */
+/** The surviving zones that have lost all their targets. */
 function zonesLeftAlone({ apart = [], replicas }: Service, things: readonly Thing[]): string[] {
   return apart.filter((zone) => {
     const own = replicas.filter((place) => place.zone === zone);
@@ -117,21 +117,21 @@ function forecastOf(service: Service, places: Places, returns: Returns, effectOn
   };
 }
 
-/** Of these places, or of all, the one whose loss takes most of a service; undefined where it has nothing there. */
+/** The place, among these or all, whose loss takes down most of a service; undefined if it has nothing there. */
 function worstAmong(service: Service, among?: ReadonlySet<Place>): Place | undefined {
   const { replicas, besides } = service;
   const own = (places: readonly Place[]): readonly Place[] => (among ? places.filter((place) => among.has(place)) : places);
   return besides ? worstOfAll(own([replicas, ...besides].flat()), service) : worstPlace(own(replicas));
 }
 
-/** The one whose loss leaves least, of those that have a copy of any partition. */
+/** Among the places with a replica of any partition, the one whose loss leaves the fewest. */
 function worstOfAll(places: readonly Place[], service: Service): Place | undefined {
   const losses = [...new Set(places)].map((place) => ({ place, ...lossOf(service, [placeAsThing(place)]) }));
   const isDown = ({ state }: Pick<Effect, 'state'>): number => (state === 'down' ? 0 : 1);
   return losses.sort((a, b) => isDown(a) - isDown(b) || a.left - b.left || (a.place.name < b.place.name ? -1 : 1))[0]?.place;
 }
 
-/** The one with most replicas; of those that are alike, the first by name. */
+/** The place with the most replicas; ties are broken by name. */
 function worstPlace(replicas: readonly Place[]): Place | undefined {
   const counts = new Map<Place, number>();
   for (const place of replicas) counts.set(place, (counts.get(place) ?? 0) + 1);

@@ -6,11 +6,11 @@ import type { Part } from './snapshot.ts';
 /** What `--fail-on` takes. */
 export type FailOn = 'down' | 'risk' | 'worse';
 
-/** What tells of risks, and never of a service that is down. */
+/** Parts that can reveal risks, but never a service that is down. */
 const risksAlone: readonly Part[] = ['subnets', 'certificates'];
 
 /**
- * The exit code of a forecast in CI: 1 where it shows what must not be, 4 where that can't be told as something could not be read.
+ * The exit code of a forecast in CI: 1 if it finds what `--fail-on` forbids, 4 if it can't be sure because something could not be read.
  *
  * @param compared needed for `worse`
  */

@@ -1,4 +1,4 @@
-/** What would break on a platform, from what can be read of it: services, the failures that take them down, and risks. */
+/** What would break on a platform, based on what can be read from it: services, the failures that take them down, and risks. */
 export { acceptedSchema, withAccepted, type Acceptance } from './accepted.ts';
 export { mostImportant, type Claim, type ProvingRun } from './claims.ts';
 export { compareForecasts, type Comparison, type Difference } from './compare.ts';

@@ -4,31 +4,31 @@ import type { Snapshot } from './snapshot.ts';
 
 type SeenWorkload = Snapshot['workloads'][number];
 
-/** Where linkerd listens on its node, and `via: node-local` asks. */
+/** The port that linkerd listens on at each node, and that `via: node-local` uses. */
 export const usualProxyPort = 4140;
 
-/** A daemon of a service mesh: the proxy on each node, through which the pods there send to other services. */
+/** A service mesh daemon: the proxy on each node through which the pods there call other services. */
 export interface Mesh {
   readonly namespace: string;
   /** `daemonset/linkerd` */
   readonly daemon: string;
   readonly port: number;
-  /** Nodes with pods that send through it, on which it doesn't work now. */
+  /** Nodes where it is not working now, although pods there send through it. */
   readonly missingOn: readonly string[];
 }
 
-/** What a service loses with the mesh's daemon of one node: of all nodes the one that is worst for it. */
+/** What a service loses with the mesh daemon on one node, taking the worst node for it. */
 export interface WithoutMesh extends Effect {
-  /** That node; left out where it loses nothing. */
+  /** That node; absent if the service loses nothing. */
   readonly on?: string;
-  /** None of its pods reaches other services. */
+  /** None of its pods can reach other services. */
   readonly cutOff?: true;
 }
 
 const keyOf = ({ namespace }: { readonly namespace: string }, ref: string | undefined): string => `${namespace}/${ref}`;
 const isDaemon = ({ ref }: SeenWorkload): boolean => ref.startsWith('daemonset/');
 
-/** Undefined where no pods are seen to send through a daemon of their node. */
+/** Undefined if no pods are seen to send through a daemon on their node. */
 export function meshOf({ workloads, pods, nodes }: Pick<Snapshot, 'workloads' | 'pods' | 'nodes'>): Mesh | undefined {
   const senders = Map.groupBy(workloads.filter((one) => !isDaemon(one) && one.wants > 0), ({ proxyPort }) => proxyPort);
   const mayAsk = workloads.some((one) => !isDaemon(one) && one.asksItsNode);
@@ -43,7 +43,7 @@ export function meshOf({ workloads, pods, nodes }: Pick<Snapshot, 'workloads' | 
   return { namespace, daemon, port, missingOn: nodes.flatMap(({ name }) => (needed.has(name) && !works.has(name) ? [name] : [])) };
 }
 
-/** Tells what each service loses when the daemon of one node is gone. */
+/** Predicts what each service loses when the daemon on one node is gone. */
 export function lossWithoutMesh(mesh: Mesh, { workloads }: Pick<Snapshot, 'workloads'>): (service: Service) => WithoutMesh {
   const byKey = new Map(workloads.map((one) => [keyOf(one, one.ref), one]));
   const bringsIn = byKey.get(keyOf(mesh, mesh.daemon))?.bringsIn === true;
@@ -51,14 +51,14 @@ export function lossWithoutMesh(mesh: Mesh, { workloads }: Pick<Snapshot, 'workl
   const missing = new Set(mesh.missingOn);
   const name = mesh.daemon.slice(mesh.daemon.indexOf('/') + 1);
 
-  /** Why it can't be told whether a service sends through it; else whether it does. */
+  /** Whether a service sends through it, or why that is unknown. */
   const sends = ({ pod, kind, replicas }: Service): boolean | string => {
-    if (!pod) return kind === 'etcd' || replicas.every((place) => place.kind === 'machine') ? false : `whether it needs ${name} is not known`;
+    if (!pod) return kind === 'etcd' || replicas.every((place) => place.kind === 'machine') ? false : `it is not known whether it needs ${name}`;
     const workload = byKey.get(keyOf(pod, pod.workload));
-    if (!workload) return `whether it sends through ${name} is not known`;
+    if (!workload) return `it is not known whether it sends through ${name}`;
     if (workload.proxyPort === mesh.port) return true;
     if (workload.asksItsNode) return `it knows the address of its node, and may send through ${name} there`;
-    if (workload.redirected) return `what it sends may go through ${name} unseen`;
+    if (workload.redirected) return `its traffic may be redirected through ${name}`;
     if (bringsIn) return `requests to it may come through ${name}`;
     return isTold ? false : `no workload says how it sends through ${name}`;
   };
@@ -77,6 +77,6 @@ export function lossWithoutMesh(mesh: Mesh, { workloads }: Pick<Snapshot, 'workl
     const on = worst ? { on: worst[0] } : {};
     if (service.vague !== undefined) return { state: 'unknown', left: 0, ...on, why: service.vague };
     if (left >= needs) return { state: 'weaker', left, ...on };
-    return { state: 'unknown', left, ...on, cutOff: true, why: 'none of its pods reaches other services then; whether it answers without them is not known' };
+    return { state: 'unknown', left, ...on, cutOff: true, why: 'none of its pods could reach other services; it is not known whether it works without them' };
   };
 }

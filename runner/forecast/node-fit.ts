@@ -4,7 +4,7 @@ type Requirement = NodeTerm['labels'][number];
 type Toleration = PodNeeds['tolerations'][number];
 type Taint = SeenNode['taints'][number];
 
-/** Whether a pod that needs this may run on a node, whatever room there is. */
+/** Whether a pod with these needs may run on a node, regardless of free capacity. */
 export function mayRunOn(needs: PodNeeds, node: SeenNode): boolean {
   if (!node.ready || node.cordoned) return false;
   if (!Object.entries(needs.selector).every(([key, value]) => node.labels[key] === value)) return false;
@@ -12,7 +12,7 @@ export function mayRunOn(needs: PodNeeds, node: SeenNode): boolean {
   return node.taints.every((taint) => taint.effect === 'PreferNoSchedule' || needs.tolerations.some((toleration) => tolerates(toleration, taint)));
 }
 
-/** @param terms undefined: any node does */
+/** @param terms undefined matches any node */
 export function matchesAny(terms: readonly NodeTerm[] | undefined, node: SeenNode): boolean {
   return terms === undefined || terms.some(({ labels, fields }) =>
     labels.length + fields.length > 0 && labels.every((one) => holds(one, node.labels)) && fields.every((one) => holds(one, { 'metadata.name': node.name })));
@@ -27,7 +27,7 @@ function holds({ key, operator, values }: Requirement, labels: Readonly<Record<s
     case 'DoesNotExist': return value === undefined;
     case 'Gt': return value !== undefined && Number(value) > Number(values[0]);
     case 'Lt': return value !== undefined && Number(value) < Number(values[0]);
-    // A newer API may have others: such a node isn't counted on.
+    // A newer API may have other operators; don't count on such a node.
     default: return false;
   }
 }

@@ -1,31 +1,31 @@
 import type { Place } from './failure.ts';
 import type { Snapshot } from './snapshot.ts';
 
-/** All places of a platform: nodes, and machines that are none. */
+/** All places of a platform: nodes, and machines that aren't nodes. */
 export interface Places {
   readonly all: readonly Place[];
-  /** By the names of nodes, and by the ids of machines. */
+  /** By node name and by machine id. */
   readonly byKey: ReadonlyMap<string, Place>;
-  /** By name, sorted. */
+  /** Zone names, sorted. */
   readonly zones: readonly string[];
-  /** Those that machines have, sorted. */
+  /** The roles that machines have, sorted. */
   readonly roles: readonly string[];
 }
 
 export function placesOf({ nodes, machines, etcd, targetGroups = [], brokers = [], unread }: Snapshot): Places {
   const told = [...nodes, ...machines].flatMap(({ zone }) => (zone === '' ? [] : [zone]));
   const zones = [...new Set(told)].sort();
-  // Where others have a zone, one that tells of none is in one as well.
+  // If other places have zones, one that reports none is in an unknown zone.
   const none = zones.length === 0 && unread.machines === undefined && unread.nodes === undefined ? '' : undefined;
   const byKey = new Map<string, Place>();
-  // Machines of a group may all have its name.
+  // The machines of a group may all share its name.
   const called = Map.groupBy([...nodes.map(({ name }) => name), ...machines.map(({ name }) => name)], (name) => name);
   const add = (kind: Place['kind'], name: string, zone: string, { group, roles }: { readonly group?: string | undefined; readonly roles?: readonly string[] | undefined } = {}): Place =>
     ({ kind, name, zone: zone === '' ? none : zone, ...(group === undefined ? {} : { group }), ...(roles === undefined ? {} : { roles }) });
   const machineOf = new Map(machines.map((machine) => [machine.id, machine]));
   for (const { name, zone, machine } of nodes) {
     const under = machineOf.get(machine ?? '');
-    // One that is none of the machines with roles has none.
+    // A node that matches no known machine has no roles.
     const place = add('node', name, zone || (under?.zone ?? ''), under ?? (machine === undefined && unread.machines === undefined ? { roles: [] } : {}));
     byKey.set(name, place);
     if (machine !== undefined) byKey.set(machine, place);
@@ -34,15 +34,15 @@ export function placesOf({ nodes, machines, etcd, targetGroups = [], brokers = [
     const { id, name, zone } = machine;
     if (!byKey.has(id)) byKey.set(id, add('machine', called.get(name)!.length > 1 ? `${name} (${id})` : name, zone, machine));
   }
-  // What nobody tells of but etcd, which names their hosts.
+  // Hosts that only etcd reports.
   for (const { on } of etcd?.members ?? []) if (!byKey.has(on)) byKey.set(on, add('machine', on, ''));
-  // And what only load balancers know, or brokers. What these call a zone may be something else.
+  // And those that only load balancers or brokers report. A broker's rack may not be a real zone.
   for (const { id, on = id, zone = '' } of targetGroups.flatMap(({ targets = [] }) => targets)) if (!byKey.has(on)) byKey.set(on, add('machine', on, zone));
   for (const { name, on = name, zone = '' } of brokers) if (!byKey.has(on)) byKey.set(on, add('machine', on, zones.includes(zone) ? zone : ''));
   return { all: [...new Set(byKey.values())], byKey, zones, roles: [...new Set(machines.flatMap((machine) => machine.roles))].sort() };
 }
 
-/** Where something is that is on a place of which nothing was read. */
+/** A placeholder for a place that was not read. */
 export function unknownPlace(name: string): Place {
   return { kind: 'node', name, zone: undefined };
 }

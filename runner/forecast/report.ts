@@ -6,21 +6,21 @@ import type { Risk } from './risk.ts';
 import { risksOf } from './risks.ts';
 import type { Part, Snapshot } from './snapshot.ts';
 
-/** What would break on a platform, as reports and programs get it. */
+/** What would break on a platform, in the form that reports and programs get. */
 export interface Forecast {
   readonly environment: string;
   /** UTC. */
   readonly seenAt: string;
   /** The parts of the platform that could not be read, each with the reason. */
   readonly unread: Snapshot['unread'];
-  /** Parts that nobody looked at, as the saved platform is older than that. */
+  /** Parts that were never read, because the snapshot was saved by an older version. */
   readonly unasked?: readonly Part[];
   readonly zones: readonly string[];
-  /** Those that the environment file gives to machines. */
+  /** The roles that the environment file gives to machines. */
   readonly roles: readonly string[];
-  /** The daemon through which pods of each node send to other services; left out where none is seen. */
+  /** The daemon through which each node's pods call other services; absent if none is seen. */
   readonly mesh?: Mesh;
-  /** The nodes of the control plane, and with how few of them it has a majority; left out where the cluster shows none. */
+  /** The control plane's nodes, and how many it needs for a majority; absent if the cluster shows none. */
   readonly controlPlane?: { readonly nodes: readonly string[]; readonly needs: number };
   readonly places: readonly Place[];
   readonly services: readonly ServiceForecast[];
@@ -28,7 +28,7 @@ export interface Forecast {
   readonly claims: readonly Claim[];
 }
 
-/** Makes a forecast from what was read. Pure: the same for the same snapshot, anywhere. */
+/** Makes a forecast from a snapshot. Pure: the same snapshot gives the same forecast anywhere. */
 export function forecast(snapshot: Snapshot): Forecast {
   const outlook = outlookOf(snapshot);
   const { places, forecasts, control, mesh } = outlook;
@@ -43,10 +43,10 @@ export function forecast(snapshot: Snapshot): Forecast {
   };
 }
 
-/** What older files lack, by its part. */
+/** The keys that older files lack, by part. */
 const since = { balancers: 'targetGroups', topics: 'topics', subnets: 'subnets', certificates: 'certificates' } as const satisfies Partial<Record<Part, keyof Snapshot>>;
 
-/** With what drills have shown of it. @param runs the newest first */
+/** Adds what drills have shown. @param runs the newest first */
 export function withProofs(made: Forecast, runs: readonly ProvingRun[]): Forecast {
   const claims = settle(made.claims, runs, made.environment);
   const proven = new Map(claims.flatMap((claim) => (claim.proven ? [[claim.id, claim.proven]] : [])));

@@ -1,4 +1,4 @@
-/** What a forecast asks to list and to read. Without some of it, the rest is told all the same. */
+/** What a forecast needs to list and read. If some of it is denied, the rest is still reported. */
 export const forecastRights = {
   /** Resources that are listed. */
   kubernetes: ['nodes', 'pods', 'services', 'persistentvolumes', 'persistentvolumeclaims', 'endpointslices', 'deployments', 'statefulsets', 'daemonsets', 'replicasets', 'poddisruptionbudgets'],

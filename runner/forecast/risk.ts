@@ -2,29 +2,29 @@ import type { Outlook, ServiceForecast } from './forecast.ts';
 import type { Service } from './services.ts';
 import type { Part, Snapshot } from './snapshot.ts';
 
-/** By how much it costs: a service that is down, or one step from it; what makes a failure worse; what is worth restoring some day. */
+/** High: a service is down, or one failure away. Medium: it makes a failure worse. Low: worth fixing eventually. */
 export const severities = ['high', 'medium', 'low'] as const;
 export type Severity = (typeof severities)[number];
 
 export interface Evidence {
   /** `Deployment bank/payments` */
   readonly object: string;
-  /** Where in it: `spec.replicas`. */
+  /** The field in it: `spec.replicas`. */
   readonly field: string;
   readonly value: string;
 }
 
-/** A drill of the catalogue that shows whether a risk is real. */
+/** A catalogue drill that shows whether a risk is real. */
 export interface Proof {
   readonly drill: string;
   readonly set: Readonly<Record<string, string>>;
-  /** The SLO that is broken where it is; left out for a drill that shows what follows, but can't settle it. */
+  /** The SLO that breaks if the risk is real; absent for a drill that shows the consequences but can't settle it. */
   readonly slo?: string;
 }
 
-/** Something that makes a platform weaker than it could be, with what was seen. */
+/** A weakness of the platform, with its evidence. */
 export interface Finding {
-  /** The same as long as it is the same risk: its kind, and what it is about. */
+  /** Stable for the same risk: its kind and its subject. */
   readonly id: string;
   readonly kind: string;
   readonly severity: Severity;
@@ -37,25 +37,25 @@ export interface Finding {
   readonly leads: string;
   readonly fix: string;
   readonly proof?: Proof;
-  /** The part of the platform that tells of it, where some forecasts know nothing of that part. */
+  /** The part of the platform that reveals it, if some forecasts lack that part. */
   readonly part?: Part;
 }
 
-/** A finding, and what people and drills have said of it. */
+/** A finding, with its acceptance and drill results. */
 export interface Risk extends Finding {
   /** Nobody has accepted it. */
   readonly open: boolean;
   readonly accepted?: { readonly why: string; readonly until: string; readonly isOver: boolean };
-  /** What the newest run of its proof has shown; left out for what is only claimed. */
+  /** The result of the newest run of its proof; absent if it is unproven. */
   readonly proven?: { readonly as: 'confirmed' | 'refuted'; readonly run: string };
 }
 
-/** What rules look at. */
+/** The input of the rules. */
 export interface Seen {
   readonly snapshot: Snapshot;
   readonly outlook: Outlook;
   readonly forecasts: readonly { readonly service: Service; readonly forecast: ServiceForecast }[];
 }
 
-/** Looks for one kind of risk, or for some that are alike. */
+/** Looks for one kind of risk, or several similar ones. */
 export type Rule = (seen: Seen) => Finding[];

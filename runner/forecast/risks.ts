@@ -10,13 +10,13 @@ import { topicsThatFall } from './risks/topics.ts';
 import { workloadsThatFall, zonesWithoutRoom } from './risks/workloads.ts';
 import type { Snapshot } from './snapshot.ts';
 
-/** All that is looked for; of risks that weigh the same, what comes first here is told first. */
+/** All rules. Risks of equal severity are listed in this order. */
 const rules: readonly Rule[] = [
   etcdMajority, workloadsThatFall, targetGroupsThatFall, topicsThatFall, certificatesThatExpire, disksThatDie, groupsThatCannotReplace, controlPlaneMajority, etcdUpkeep,
   subnetsWithoutAddresses, zonesWithoutRoom, zonesWithFewTargets, budgets, daemonsAllAtOnce, daemonsThatOthersNeed, withoutReadinessCheck, groupsThatCannotGrow, servicesWithoutAddresses,
 ];
 
-/** What makes this platform weaker than it could be, the worst first. */
+/** The weaknesses of this platform, worst first. */
 export function risksOf(snapshot: Snapshot, outlook: Outlook): Risk[] {
   const forecasts = outlook.services.map((service, index) => ({ service, forecast: outlook.forecasts[index]! }));
   const found = rules.flatMap((rule) => rule({ snapshot, outlook, forecasts })).map((finding): Risk => ({ ...finding, open: true }));

@@ -2,7 +2,7 @@ import type { Place, Thing } from './failure.ts';
 import { matchesAny, mayRunOn } from './node-fit.ts';
 import type { PodNeeds, SeenNode, SeenPod, Snapshot } from './snapshot.ts';
 
-/** What pods take of a node, and what it has: all of it limits how many can run there. */
+/** The node resources that limit how many pods can run there. */
 const resources = ['cpuMilli', 'memoryBytes', 'pods'] as const;
 type Amounts = Record<(typeof resources)[number], number>;
 
@@ -10,33 +10,33 @@ interface NodeRoom {
   readonly node: SeenNode;
   readonly place: Place;
   readonly free: Amounts;
-  /** What of it has to be found elsewhere when it is lost. */
+  /** What has to be found elsewhere if the node is lost. */
   readonly moves: Amounts;
-  /** Of each priority, what its pods have: more important ones may take that. */
+  /** What its pods hold, by priority: pods with a higher priority may take it. */
   readonly held: Map<number, Amounts>;
 }
 
-/** What is free on the nodes of a cluster. */
+/** The free capacity on a cluster's nodes. */
 export interface Room {
   readonly nodes: readonly NodeRoom[];
   readonly byName: ReadonlyMap<string, NodeRoom>;
-  /** What has to be found elsewhere when a zone is lost; of nodes whose zone is not known under `undefined`. */
+  /** What has to be found elsewhere if a zone is lost; nodes in an unknown zone are under `undefined`. */
   readonly movesOf: ReadonlyMap<string | undefined, Amounts>;
-  /** What waits for a node already. */
+  /** What Pending pods are already waiting for. */
   readonly waits: Amounts;
   readonly snapshot: Snapshot;
 }
 
 const nothing = (): Amounts => ({ cpuMilli: 0, memoryBytes: 0, pods: 0 });
 
-/** What says nothing of a number is one pod. */
+/** Without a `pods` count, it is one pod. */
 function add(to: Amounts, { cpuMilli, memoryBytes, pods = 1 }: Pick<PodNeeds, 'cpuMilli' | 'memoryBytes'> & { readonly pods?: number }): void {
   to.cpuMilli += cpuMilli;
   to.memoryBytes += memoryBytes;
   to.pods += pods;
 }
 
-/** @param places by the names of the nodes */
+/** @param places by node name */
 export function roomOf(snapshot: Snapshot, places: ReadonlyMap<string, Place>): Room {
   const waits = nothing();
   const nodes = snapshot.nodes.map((node): NodeRoom => ({ node, place: places.get(node.name)!, free: { cpuMilli: node.cpuMilli, memoryBytes: node.memoryBytes, pods: node.pods }, moves: nothing(), held: new Map() }));
@@ -66,15 +66,15 @@ export function roomOf(snapshot: Snapshot, places: ReadonlyMap<string, Place>): 
   return { nodes, byName, movesOf, waits, snapshot };
 }
 
-/** Those of a daemon belong to their node, and what nothing controls stays gone. */
+/** DaemonSet pods belong to their node, and bare pods are not recreated. */
 function isMadeAgainElsewhere({ workload }: SeenPod): boolean {
   return workload !== undefined && !workload.startsWith('daemonset/');
 }
 
-/** A node on which a pod could run now, if it came alone. */
+/** A node on which a pod could run now, if it were the only one moving. */
 export interface Candidate {
   readonly place: Place;
-  /** What would be free there besides; negative where less important pods would have to go. */
+  /** What would still be free there; negative if other pods would have to be preempted. */
   readonly left: Amounts;
 }
 
@@ -93,14 +93,14 @@ function fits(asked: Amounts, free: Amounts): boolean {
   return asked.cpuMilli <= free.cpuMilli && asked.memoryBytes <= free.memoryBytes && asked.pods <= free.pods;
 }
 
-/** What would be free without the pods that are less important. */
+/** What would be free without the lower-priority pods. */
 function withoutLess(free: Amounts, held: NodeRoom['held'], priority: number): Amounts {
   const sum = { ...free };
   for (const [own, amounts] of held) if (own < priority) add(sum, amounts);
   return sum;
 }
 
-/** What looks for a new node once these have failed; with that of nodes of which nobody knows whether they are among them. */
+/** What needs a new node once these have failed, including the pods of nodes that may or may not be affected. */
 export function movedBy(things: readonly Thing[], { byName, movesOf, waits }: Room): Amounts {
   const sum = { ...waits };
   const zones = new Set<string | undefined>(things.flatMap(({ kind, name }) => (kind === 'zone' ? [name] : [])));
@@ -114,12 +114,12 @@ export function movedBy(things: readonly Thing[], { byName, movesOf, waits }: Ro
 }
 
 /**
- * Whether a pod finds room on one of these nodes, whoever of those that were moved comes before it.
+ * Whether a pod fits on one of these nodes, whichever of the other moved pods are scheduled first.
  *
- * To keep it out of a node, the others have to fill up one resource there, and what they bring of it goes only once. So when the
- * shares of it that the nodes would take add up to more than there are resources that can run out, some node is left.
+ * To keep it off a node, the others must exhaust one resource there, and what they request can only be spent once. So if the shares that the
+ * nodes would absorb add up to more than the number of resources that can run out, some node has room.
  *
- * @param moved with the pod itself
+ * @param moved including the pod itself
  */
 export function surelyFits(candidates: readonly Candidate[], { cpuMilli, memoryBytes }: PodNeeds, moved: Amounts): boolean {
   const others: Amounts = { cpuMilli: moved.cpuMilli - cpuMilli, memoryBytes: moved.memoryBytes - memoryBytes, pods: moved.pods - 1 };

@@ -2,34 +2,34 @@ import type { Place } from './failure.ts';
 import { unknownPlace, type Places } from './places.ts';
 import type { Part, SeenPod, SeenTargetGroup, SeenTopic, Snapshot } from './snapshot.ts';
 
-/** Something that others need, and that goes on while enough of it works. */
+/** Something that others depend on, and that stays up while enough of its replicas work. */
 export interface Service {
   /** `bank/deployment/payments`, `etcd`, `group/web`, `target-group/web`, `topic/orders` */
   readonly id: string;
-  /** For people: `bank/payments`. */
+  /** The display name: `bank/payments`. */
   readonly name: string;
   readonly kind: 'etcd' | 'workload' | 'group' | 'targets' | 'topic';
   /** How many replicas it should have. */
   readonly wants: number;
   /** With fewer it is down. */
   readonly needs: number;
-  /** Where those are that work: one for each. */
+  /** The place of each working replica. */
   readonly replicas: readonly Place[];
-  /** Others that have to be as many, each for itself: those of a topic's other partitions. */
+  /** Further sets that each need as many: the replicas of a topic's other partitions. */
   readonly besides?: readonly (readonly Place[])[];
-  /** One of its pods, after which others would be made. */
+  /** One of its pods, as the model for replacements. */
   readonly pod?: SeenPod | undefined;
-  /** All of them, where each has data of its own and none can stand in for another. */
+  /** All of its pods, if each has its own data and none can stand in for another. */
   readonly members?: readonly SeenPod[];
-  /** Zones that answer with what is in them alone, as a load balancer's do that doesn't send across zones. */
+  /** Zones that are served only by their own replicas, as with a load balancer that doesn't send across zones. */
   readonly apart?: readonly string[];
-  /** Why it can't be told which of its replicas share a machine. */
+  /** Why it is unknown which of its replicas share a machine. */
   readonly vague?: string | undefined;
-  /** Why nothing can be told of it. */
+  /** Why there is no forecast for it. */
   readonly unknown?: string | undefined;
 }
 
-/** All services of a platform: etcd first, then workloads by name, groups of machines that carry neither, target groups and topics. */
+/** All services of a platform: etcd, workloads by name, groups of machines that run neither, target groups and topics. */
 export function servicesOf(snapshot: Snapshot, places: Places): Service[] {
   return [...etcdOf(snapshot, places), ...workloadsOf(snapshot, places), ...groupsOf(snapshot, places), ...targetGroupsOf(snapshot, places), ...topicsOf(snapshot, places)];
 }
@@ -41,7 +41,7 @@ function etcdOf({ etcd, unread }: Snapshot, { byKey }: Places): Service[] {
   return [{ ...base, wants: voters.length, needs: Math.floor(voters.length / 2) + 1, replicas: voters.filter(({ healthy }) => healthy).map(({ on }) => byKey.get(on)!) }];
 }
 
-/** Pods of a daemon are a part of their node, and those of a Job are meant to end. */
+/** DaemonSet pods are part of their node, and Job pods are meant to finish. */
 const noService = /^(daemonset|job|node)\//;
 
 function workloadsOf({ workloads, pods, unread }: Snapshot, { byKey }: Places): Service[] {
@@ -71,13 +71,13 @@ function targetGroupsOf({ targetGroups = [], pods, unread }: Snapshot, { byKey }
     const base = { id: `target-group/${name}`, name: `target group ${name}`, kind: 'targets', needs: 1 } as const;
     if (!targets) return [{ ...base, wants: 0, replicas: [], unknown: `its targets could not be read: ${unread.balancers}` }];
     if (targets.length === 0) return [];
-    const unchecked = targets.some(({ state }) => state === 'unavailable') ? 'nobody checks the health of its targets' : undefined;
+    const unchecked = targets.some(({ state }) => state === 'unavailable') ? 'its targets have no health checks' : undefined;
     const healthy = targets.filter(({ state }) => state === 'healthy');
-    // What makes one of them again makes all of them again, if they are pods of one workload.
+    // If they are pods of one workload, they are all recreated the same way.
     const workloads = new Set(targets.map(({ workload }) => workload));
     const [workload] = workloads;
     const pod = workloads.size === 1 && workload !== undefined ? pods.find((one) => `${one.namespace}/${one.workload}` === workload) : undefined;
-    const vague = healthy.length > 1 && healthy.some(({ on }) => on === undefined) ? 'which machines have the addresses of its targets is not known' : undefined;
+    const vague = healthy.length > 1 && healthy.some(({ on }) => on === undefined) ? 'it is not known which machines have the addresses of its targets' : undefined;
     return [{ ...base, wants: targets.length, replicas: healthy.map(({ id, on = id }) => byKey.get(on)!), pod, vague, unknown: unchecked, ...(crossZone === false ? { apart: zones } : {}) }];
   };
   return targetGroups.flatMap(serviceOf);
@@ -90,22 +90,22 @@ function topicsOf({ topics = [], brokers = [], pods, unread }: Snapshot, { byKey
   const isMachine = (on: string | undefined): boolean => on !== undefined && byKey.get(on)?.zone !== undefined;
   const serviceOf = ({ kind, name, copies, needs, inSync, silence }: SeenTopic): Service => {
     const base = { id: `${kind}/${name}`, name: `${kind} ${name}`, kind: 'topic' } as const;
-    if (silence !== undefined) return { ...base, wants: copies, needs, replicas: [], unknown: `its brokers don't tell of it: ${silence}` };
+    if (silence !== undefined) return { ...base, wants: copies, needs, replicas: [], unknown: `its brokers don't report it: ${silence}` };
     const own = [...new Set(inSync.flat())].map((broker) => known.get(broker));
     const members = own.flatMap((broker) => podOf.get(broker?.pod ?? '') ?? []);
-    // The partition that has least comes first: it stands for all.
+    // The partition with the fewest replicas comes first and represents the topic.
     const [replicas = [], ...besides] = inSync.map((names) => names.map(placeOf)).sort((a, b) => a.length - b.length);
     const isSomewhere = own.some((broker) => broker?.on === undefined);
     const unseen = own.some((broker) => broker?.pod === undefined && !isMachine(broker?.on)) ? unreadOf({ unread }, 'pods', 'nodes', 'machines') : undefined;
     return {
       ...base, wants: copies, needs, replicas, ...(besides.length > 0 ? { besides } : {}), ...(members.length > 0 ? { pod: members[0], members } : {}),
-      vague: isSomewhere ? 'which machines its brokers are on is not known' : undefined, unknown: unseen,
+      vague: isSomewhere ? 'it is not known which machines its brokers are on' : undefined, unknown: unseen,
     };
   };
   return topics.map(serviceOf);
 }
 
-/** The first of these parts that could not be read, as the reason why something isn't known. */
+/** The first of these parts that could not be read, as the reason why something is unknown. */
 export function unreadOf({ unread }: Pick<Snapshot, 'unread'>, ...parts: readonly Part[]): string | undefined {
   const part = parts.find((one) => unread[one] !== undefined);
   return part && `${part} could not be read: ${unread[part]}`;

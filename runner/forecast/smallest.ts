@@ -1,17 +1,16 @@
 import { isLost, placeAsThing, zoneOf, type Place, type Thing } from './failure.ts';
 
-/** More things than these at once are no forecast any more. */
+/** Failures of more things at once are beyond a forecast. */
 export const mostAtOnce = 3;
 
 /**
- * The smallest failures that leave fewer than `needs` of these places: every set of up to three things that does so, and of which no
- * part alone would.
+ * The minimal failures that leave fewer than `needs` of these places: every set of up to three things that does, and has no subset that would.
  *
- * Each place is either lost, by itself or with its zone, or spared, and no more than `needs - 1` can be spared. So the search has few
- * branches, however many places there are.
+ * Each place is either lost, alone or with its zone, or spared, and at most `needs - 1` can be spared. So the search has few branches, however
+ * many places there are.
  *
- * @param places one for each replica; several may be in the same
- * @returns one that is empty where there are too few already
+ * @param places one per replica; several may be the same
+ * @returns a single empty set if there are already too few
  */
 export function smallestFailures(places: readonly Place[], needs: number): Thing[][] {
   const found: Thing[][] = [];
@@ -32,12 +31,12 @@ export function smallestFailures(places: readonly Place[], needs: number): Thing
   }
 }
 
-/** The same where each of several sets of places has to keep as many: whatever takes one of them down takes all down. */
+/** The same for several sets of places that each need that many: whatever takes down one takes down the service. */
 export function smallestOfAny(sets: readonly (readonly Place[])[], needs: number): Thing[][] {
   return withoutLarger(sets.flatMap((places) => smallestFailures(places, needs)));
 }
 
-/** Each once, and none that has another one in it. */
+/** Removes duplicates, and sets that contain another. */
 function withoutLarger(sets: readonly Thing[][]): Thing[][] {
   const keyOf = ({ kind, name }: Thing): string => `${kind} ${name}`;
   const bySize = sets.toSorted((a, b) => a.length - b.length);

@@ -3,10 +3,10 @@ import { z } from 'zod';
 const labels = z.record(z.string(), z.string());
 const requirement = z.object({ key: z.string(), operator: z.string(), values: z.array(z.string()).default([]) });
 
-/** Nodes that match all of it; one with no requirement at all matches none. */
+/** A node must match every requirement; a term without any matches no node. */
 const nodeTerm = z.object({ labels: z.array(requirement), fields: z.array(requirement) });
 
-/** The parts that are read apart from each other: each may fail by itself. */
+/** The parts that are read independently: each may fail on its own. */
 export const parts = ['machines', 'groups', 'templates', 'etcd', 'nodes', 'pods', 'workloads', 'services', 'budgets', 'volumes', 'balancers', 'topics', 'subnets', 'certificates'] as const;
 export type Part = (typeof parts)[number];
 
@@ -14,7 +14,7 @@ const machine = z.object({
   /** `i-…`, or the name by which the environment file lists it. */
   id: z.string(),
   name: z.string(),
-  /** `''` where it is in none, or nobody tells. */
+  /** `''` if it has none, or it is unknown. */
   zone: z.string(),
   group: z.string().optional(),
   roles: z.array(z.string()),
@@ -28,12 +28,12 @@ const group = z.object({
   max: z.number(),
   desired: z.number(),
   zones: z.array(z.string()),
-  /** Those that it launches into; left out where it doesn't tell. */
+  /** The subnets that it launches into; absent if not reported. */
   subnets: z.array(z.string()).optional(),
   suspended: z.array(z.string()),
-  /** The ids of the machines that work in it. */
+  /** The ids of its working machines. */
   machines: z.array(z.string()),
-  /** That it launches from, and that there is no more. */
+  /** Its launch template, if that no longer exists. */
   lostTemplate: z.string().optional(),
 });
 
@@ -44,7 +44,7 @@ const member = z.object({
   healthy: z.boolean(),
   /** Why it doesn't answer. */
   silence: z.string().optional(),
-  /** Its machine's id or its node's name; a host where neither is known. */
+  /** Its machine's id or its node's name; its host if neither is known. */
   on: z.string(),
   version: z.string().optional(),
   dbSizeBytes: z.number().optional(),
@@ -59,26 +59,26 @@ const node = z.object({
   cordoned: z.boolean(),
   /** In the cluster's own network. */
   address: z.string().optional(),
-  /** The id of the machine that it is. */
+  /** The id of its machine. */
   machine: z.string().optional(),
   labels,
   taints: z.array(z.object({ key: z.string(), value: z.string().default(''), effect: z.string() })),
-  /** What pods may have of it. */
+  /** Its allocatable resources. */
   cpuMilli: z.number(),
   memoryBytes: z.number(),
   pods: z.number(),
 });
 
-/** What a pod asks of a node. Pods that ask the same share one. */
+/** What a pod needs from a node. Pods with the same needs share one entry. */
 const needs = z.object({
   cpuMilli: z.number(),
   memoryBytes: z.number(),
   priority: z.number(),
   selector: labels,
-  /** One of them has to match; left out: any node does. */
+  /** One of them must match; if absent, any node does. */
   nodeTerms: z.array(nodeTerm).optional(),
   tolerations: z.array(z.object({ key: z.string().optional(), operator: z.string().optional(), value: z.string().optional(), effect: z.string().optional(), seconds: z.number().optional() })),
-  /** What else decides where it can run, which a forecast doesn't follow: `required pod affinity`. */
+  /** Another scheduling constraint that a forecast doesn't evaluate: `required pod affinity`. */
   unclear: z.string().optional(),
 });
 
@@ -86,12 +86,12 @@ const pod = z.object({
   namespace: z.string(),
   name: z.string(),
   node: z.string().optional(),
-  /** `deployment/web`; left out when nothing makes it again. */
+  /** `deployment/web`; absent if nothing recreates it. */
   workload: z.string().optional(),
   ready: z.boolean(),
-  /** The place of what it asks for in `needs`. */
+  /** An index into `needs`. */
   needs: z.number(),
-  /** Of its PersistentVolumeClaims. */
+  /** The names of its PersistentVolumeClaims. */
   claims: z.array(z.string()).optional(),
 });
 
@@ -102,19 +102,19 @@ const workload = z.object({
   wants: z.number(),
   /** One of its containers has a readiness probe. */
   checked: z.boolean().default(true),
-  /** Its pods learn the address of their node (status.hostIP), as those do that talk to a daemon there. */
+  /** Its pods are given their node's address (status.hostIP), as is usual for talking to a daemon there. */
   asksItsNode: z.boolean().default(false),
   /** They listen on a port of their node. */
   hostPort: z.boolean().default(false),
-  /** Of a DaemonSet: which ports of its node. Left out by older files, as is what follows. */
+  /** For a DaemonSet: its host ports. Absent from older files, as are the keys below. */
   hostPorts: z.array(z.number()).optional(),
-  /** Of a DaemonSet: it may also bring requests to the pods of its node. */
+  /** For a DaemonSet: it may also carry incoming requests to the pods on its node. */
   bringsIn: z.boolean().optional(),
-  /** The port of their own node through which they send requests, as their settings say. */
+  /** The port on their own node through which their settings send requests. */
   proxyPort: z.number().optional(),
-  /** They share the network of their node, or something may redirect what they send. */
+  /** They use the host network, or something may redirect their traffic. */
   redirected: z.boolean().optional(),
-  /** Of a DaemonSet: how many of its pods a rollout may remove at once, as written: `1`, `100%`. */
+  /** For a DaemonSet: how many of its pods a rollout may remove at once, as written: `1`, `100%`. */
   maxUnavailable: z.string().optional(),
 });
 
@@ -123,7 +123,7 @@ const service = z.object({
   name: z.string(),
   /** Ready addresses. */
   ready: z.number(),
-  /** Of the pods behind it: `deployment/web`. */
+  /** The workloads of the pods behind it: `deployment/web`. */
   workloads: z.array(z.string()),
 });
 
@@ -132,7 +132,7 @@ const budget = z.object({
   name: z.string(),
   /** `minAvailable: 2` */
   says: z.string(),
-  /** How many pods it is about, how many of them are healthy, and how many may be evicted now. */
+  /** How many pods it covers, how many of them are healthy, and how many may be evicted now. */
   pods: z.number(),
   healthy: z.number(),
   allowed: z.number(),
@@ -141,7 +141,7 @@ const budget = z.object({
 const volume = z.object({
   namespace: z.string(),
   claim: z.string(),
-  /** Where it can be attached; left out: anywhere. */
+  /** Where it can be attached; anywhere if absent. */
   nodeTerms: z.array(nodeTerm).optional(),
 });
 
@@ -150,24 +150,24 @@ const subnet = z.object({ id: z.string(), zone: z.string(), freeAddresses: z.num
 const target = z.object({
   /** `i-…`, or an address. */
   id: z.string(),
-  /** Its machine's id or its node's name; left out where nobody tells which machine has that address. */
+  /** Its machine's id or its node's name; absent if it is unknown which machine has that address. */
   on: z.string().optional(),
-  /** Only where its machine does not tell. */
+  /** Only used if its machine has no known zone. */
   zone: z.string().optional(),
-  /** Of the pod that has its address: `bank/deployment/web`. */
+  /** The workload of the pod with its address: `bank/deployment/web`. */
   workload: z.string().optional(),
   state: z.string(),
 });
 
-/** Where a load balancer sends requests to. */
+/** Where a load balancer sends requests. */
 const targetGroup = z.object({
   name: z.string(),
   balancers: z.array(z.string()),
-  /** Those in which its load balancers have addresses. */
+  /** The zones in which its load balancers have addresses. */
   zones: z.array(z.string()),
-  /** Whether these send to targets in other zones than their own; left out where that could not be read. */
+  /** Whether they send to targets in other zones; absent if that could not be read. */
   crossZone: z.boolean().optional(),
-  /** Left out where they could not be read. */
+  /** Absent if they could not be read. */
   targets: z.array(target).optional(),
 });
 
@@ -177,25 +177,25 @@ const topic = z.object({
   /** How many brokers should have a copy, and how many of them must be up to date. */
   copies: z.number(),
   needs: z.number(),
-  /** Brokers with a copy that is up to date, for each partition. */
+  /** For each partition, the brokers with an up-to-date copy. */
   inSync: z.array(z.array(z.string())),
-  /** What can be published to as it is: a stream may keep many subjects. */
+  /** A subject that can be published to as it is; a stream may hold many. */
   subject: z.string().optional(),
   silence: z.string().optional(),
 });
 
 const broker = z.object({
   name: z.string(),
-  /** Its machine's id or its node's name, or its host; left out where several brokers share that, and may be anywhere behind it. */
+  /** Its machine's id, its node's name or its host; absent if several brokers share that host and may be anywhere behind it. */
   on: z.string().optional(),
   zone: z.string().optional(),
-  /** The pod that it is: `events/nats-0`. */
+  /** Its pod: `events/nats-0`. */
   pod: z.string().optional(),
 });
 
 const certificate = z.object({ of: z.enum(['api-server', 'kubeconfig', 'etcd', 'etcd-client']), at: z.string(), from: z.string(), until: z.string() });
 
-/** What was read of a platform at one moment: all that a forecast is made from, and plain data, so that it can be made anywhere. */
+/** A platform as read at one moment. It is a forecast's only input, and plain data, so a forecast can be made anywhere. */
 export const snapshotSchema = z.object({
   schemaVersion: z.literal(1),
   environment: z.string(),
@@ -203,11 +203,11 @@ export const snapshotSchema = z.object({
   seenAt: z.string(),
   /** The parts that could not be read, each with the reason. */
   unread: z.partialRecord(z.enum(parts), z.string()),
-  /** Those whose pods and workloads were read, where it was not all of them. */
+  /** The namespaces whose pods and workloads were read, if not all were. */
   namespaces: z.array(z.string()).optional(),
   machines: z.array(machine),
   groups: z.array(group),
-  /** Left out where the environment names none, or it could not be read. */
+  /** Absent if the environment has no etcd, or it could not be read. */
   etcd: z.object({ members: z.array(member) }).optional(),
   nodes: z.array(node),
   needs: z.array(needs),
@@ -216,7 +216,7 @@ export const snapshotSchema = z.object({
   services: z.array(service),
   budgets: z.array(budget),
   volumes: z.array(volume),
-  // Left out by files that were saved before anybody looked at these.
+  // Absent from files that older versions saved.
   targetGroups: z.array(targetGroup).optional(),
   topics: z.array(topic).optional(),
   brokers: z.array(broker).optional(),

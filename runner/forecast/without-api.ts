@@ -6,17 +6,16 @@ import type { Service } from './services.ts';
 /** What a service loses with a majority of the control plane. */
 export interface WithoutApi extends Effect {
   readonly things: readonly Thing[];
-  /** It goes on as it is: whatever else fails meanwhile is not replaced. */
+  /** It keeps running, but anything else that fails in the meantime is not replaced. */
   readonly frozen?: true;
 }
 
 const worstFirst = { down: 0, unknown: 1, weaker: 2, fine: 3 } as const;
 
 /**
- * Tells what of each service goes on when so many nodes of the control plane are lost that no majority is left: of all such failures
- * the one that is worst for it.
+ * Predicts what is left of each service when the control plane loses its majority, taking the worst such failure for that service.
  *
- * @param nameServers those of the cluster
+ * @param nameServers the cluster's DNS workloads
  */
 export function lossWithoutApi({ places, needs }: ControlPlane, nameServers: readonly Service[], returns: Returns): (service: Service) => WithoutApi {
   const lost = Math.max(1, places.length - needs + 1);
@@ -33,12 +32,12 @@ export function lossWithoutApi({ places, needs }: ControlPlane, nameServers: rea
       return { things, ...lossOf(service, things) };
     }).sort((a, b) => worstFirst[a.state] - worstFirst[b.state] || a.left - b.left);
     const { state } = worst!;
-    // What runs on machines alone needs no API server.
+    // A service that runs directly on machines needs no API server.
     if (!service.pod) return state === 'down' ? { ...worst!, ...returns.of(service, worst!.things) } : worst!;
-    if (state === 'down') return { ...worst!, back: 'stays', why: 'nothing is started anew without an API server' };
+    if (state === 'down') return { ...worst!, back: 'stays', why: 'nothing is rescheduled without an API server' };
     if (state === 'unknown') return worst!;
     if (mayLoseNames && !nameServers.includes(service)) {
-      return { ...worst!, things: namesLost, state: 'unknown', why: 'names are not resolved meanwhile: the name server of the cluster may be lost with them' };
+      return { ...worst!, things: namesLost, state: 'unknown', why: 'names may not resolve in the meantime: the cluster DNS may be lost with these nodes' };
     }
     return { ...worst!, frozen: true };
   };

@@ -1,6 +1,6 @@
 import type { Pod, Target, WatchedNode } from '../core/index.ts';
 
-/** Whether a fault that hits the target hits this node: it may be its machine. */
+/** Whether a fault on the target hits this node, for example because the target is its machine. */
 export function isNodeOf({ kind, id, node }: Target, { uid, instanceId, name }: Pick<WatchedNode, 'uid' | 'instanceId' | 'name'>): boolean {
   if (kind !== 'node' && kind !== 'instance') return false;
   return uid === id || instanceId === id || (kind === 'instance' && name === node);
@@ -14,10 +14,10 @@ export function workloadKey({ namespace, workload, uid }: { readonly namespace?:
 }
 
 /**
- * Whether faults may take a pod down: one that they hit, or of a workload that they hit, or that has a pod on a node that they hit. All of
- * them, where nobody knows what will be hit.
+ * Whether the faults may take a pod down: it is hit, its workload is hit, or its workload has a pod on a node that is hit. True for all pods
+ * if it is unknown what will be hit.
  *
- * @param pods those that there are now
+ * @param pods the current pods
  */
 export function podsAtRisk(targets: readonly Target[], nodes: readonly Pick<WatchedNode, 'uid' | 'instanceId' | 'name'>[], pods: Iterable<AnyPod>): (pod: AnyPod) => boolean {
   const lost = new Set(nodes.filter((node) => targets.some((target) => isNodeOf(target, node))).map(({ name }) => name));

@@ -1,5 +1,2 @@
-/**
- * By this header, which says the id of their run, requests of a drill can be told from all others: a rule against them
- * concerns nobody else.
- */
+/** The header that carries the run id on a drill's requests, so that a rule against them affects no other traffic. */
 export const markHeader = 'x-firedrill-run';

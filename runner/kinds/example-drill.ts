@@ -3,44 +3,44 @@ import type { Fault } from './fault.ts';
 import type { Kinds } from './kinds.ts';
 import type { Probe } from './probe.ts';
 
-/** A fault or a probe as a drill has it. */
+/** A fault or probe as written in a drill. */
 interface Entry {
   readonly kind: string;
   readonly [key: string]: unknown;
 }
 
-/** A whole drill, as the text of a file, that breaks something by the example of this kind of fault. */
+/** The text of a complete drill that uses this fault's example. */
 export function drillWithFault({ faults }: Kinds, kind: string): string {
   const fault = faults[kind]!;
   if (fault.responds) return drillWithResponse(kind, fault);
   return drill(kind, { kind, ...fault.example }, watching(fault));
 }
 
-/** What is given as an answer needs something that it answers. */
+/** A response needs a fault to respond to. */
 function drillWithResponse(kind: string, { example }: Fault): string {
   const { select, ...own } = example;
   const zone = select?.zone === undefined ? {} : { zone: '$zone' };
   const text = drill(kind, { kind: 'zone-partition', for: '2m', select: { role: 'etcd', zone: '$zone' } }, { kind: 'etcd-write' });
   const response = { id: kind, kind, after: 'zone-partition', at: '10s', ...own, select: { ...select, ...zone } };
   return text
-    .replace('\nprobes:', `\nparameters:\n  zone: { default: any, description: the zone that is ill }\nprobes:`)
+    .replace('\nprobes:', `\nparameters:\n  zone: { default: any, description: the zone that fails }\nprobes:`)
     .replace('\nslos:', `\nrespond:\n  - ${stringify(response, { collectionStyle: 'flow', lineWidth: 0 }).trimEnd()}\nslos:`);
 }
 
-/** A whole drill, as the text of a file, that watches something by the example of this kind of probe. */
+/** The text of a complete drill that uses this probe's example. */
 export function drillWithProbe({ faults, probes }: Kinds, kind: string): string {
   const probe = probes[kind]!;
   const fault = breaking(probe);
   return drill(kind, { kind: fault, ...faults[fault]!.example }, { kind, ...probe.example }, probe.records ? ['etcd stays consistent', 'consistent: true'] : probe.followsEvents ? ['no event is lost', 'lossless: true'] : undefined);
 }
 
-/** What notices such a fault. */
+/** A probe that notices this fault. */
 function watching({ example: { select }, needs }: Fault): Entry {
   if (select?.namespace !== undefined) return { kind: 'pods-ready', select: { namespace: select.namespace, owner: select.owner } };
   return needs?.includes('kubernetes') ? { kind: 'nodes-ready' } : { kind: 'etcd-write' };
 }
 
-/** A kind of fault that such a probe notices. */
+/** A kind of fault that this probe notices. */
 function breaking({ needs = [], selects, traffic }: Probe): string {
   if (needs.includes('etcd')) return 'etcd-member-kill';
   if (selects.includes('namespace') || needs.includes('prometheus') || needs.includes('datadog') || needs.includes('events') || traffic) return 'pod-kill';

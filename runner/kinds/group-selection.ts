@@ -1,7 +1,7 @@
 import type { Select } from '../../scenarios/select.ts';
 import { matchesPattern, matchesPatterns, shortName, type Group } from '../core/index.ts';
 
-/** The Auto Scaling Groups that a selection means, in the order of their names, before `pick`; zones already chosen. */
+/** The Auto Scaling Groups that match a selection, sorted by name, before `pick`. Zones must already be resolved. */
 export function matchGroups<T extends Group>(groups: readonly T[], select: Select): T[] {
   return groups.filter((group) => matches(group, select)).sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
 }

@@ -1,4 +1,4 @@
-/** What a fault and a probe are, and how they select their targets. `loadKinds` finds those that there are. */
+/** What faults and probes are, and how they select their targets. `loadKinds` finds all of them. */
 export { drillWithFault, drillWithProbe } from './example-drill.ts';
 export { defineFault, undoMs, type EndedDoubt, type Fault, type FaultContext, type InjectContext, type TaggedResource, type ObserveContext, type Permissions, type PlanContext, type RbacRule, type Sighting } from './fault.ts';
 export { isNodeOf, podsAtRisk, workloadKey } from './at-risk.ts';

@@ -1,15 +1,15 @@
 import { matchesPatterns, type Labels } from '../core/index.ts';
 import { wayLabels } from '../platform/index.ts';
 
-/** Of the Job and its pod. */
+/** The labels of the watchdog's Job and pod. */
 export const watchdogLabels = { 'app.kubernetes.io/name': 'firedrill', 'app.kubernetes.io/component': 'watchdog' };
 
-/** Of pods that put back what is broken: whoever empties nodes to save machines leaves them where they are. */
+/** For pods that restore what is broken: keeps autoscalers from evicting them when scaling nodes down. */
 export const staysAnnotations = { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false', 'karpenter.sh/do-not-disrupt': 'true' };
 
 /**
- * Whether a pod is the watchdog of a run, or one of ours that leads onto its node: no fault may hit it, and it comes and goes between a
- * plan and its run. One whose labels aren't known is none.
+ * Whether a pod is a run's watchdog, or one of our pods for reaching a node. No fault may hit it, and it may come and go between a plan and
+ * its run. A pod with unknown labels is not ours.
  */
 export function isOwnPod({ labels = {} }: { readonly labels?: Labels | undefined }): boolean {
   return [watchdogLabels, wayLabels].some((own) => matchesPatterns(labels, own));

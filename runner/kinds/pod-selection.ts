@@ -4,7 +4,7 @@ import { ExpectedError, matchesPattern, matchesPatterns, NothingSelected, type C
 import { requireTargets } from './select.ts';
 import { isOwnPod } from './own-pods.ts';
 
-/** The keys by which pods are selected; `zone` is that of their node. */
+/** The keys that select pods; `zone` is their node's. */
 export const podSelects = ['namespace', 'labels', 'owner', 'node', 'zone', 'notZone', 'names', 'pick'] as const;
 
 /** Whether a selection can only mean pods. */
@@ -12,16 +12,16 @@ export function selectsPods({ namespace, labels, owner }: Select): boolean {
   return namespace !== undefined || labels !== undefined || owner !== undefined;
 }
 
-/** @throws ExpectedError when the inventory has no Kubernetes: the environment file names none */
+/** @throws ExpectedError when the environment file has no Kubernetes */
 export function clusterOf({ kubernetes }: Inventory, faultId: string): Cluster {
   if (kubernetes) return kubernetes;
-  throw new NothingSelected(`fault ${faultId}: the environment file names no Kubernetes; give it a kubernetes part with kubeconfig and context`);
+  throw new NothingSelected(`fault ${faultId}: the environment file has no kubernetes section; add one with kubeconfig and context`);
 }
 
 /**
- * Looks whether there is what a fault needs to hit.
+ * Checks that a fault has enough targets.
  *
- * @throws ExpectedError when there is too little; a namespace that ends, or that there is none of, is named as the reason
+ * @throws ExpectedError when it doesn't; a terminating or missing namespace is given as the reason
  */
 export function requireOnCluster<T>(found: readonly T[], { id, select }: Pick<FaultSpec, 'id' | 'select'>, what: string, { kubernetes }: Inventory): void {
   const asked = select?.namespace;
@@ -35,7 +35,7 @@ export function requireOnCluster<T>(found: readonly T[], { id, select }: Pick<Fa
   requireTargets(found, select, id, what, near.length > 0 ? near : all);
 }
 
-/** The pods that run, or are to, and that a selection means, by namespace and name, before `pick`; zones already chosen. Never one of our own. */
+/** The running or pending pods that match a selection, sorted by namespace and name, before `pick`; never our own. Zones must already be resolved. */
 export function matchPods({ pods }: Cluster, select: Select): Pod[] {
   return pods
     .filter((pod) => !pod.terminating && pod.phase !== 'Succeeded' && pod.phase !== 'Failed' && !isOwnPod(pod) && matches(pod, select))
@@ -52,7 +52,7 @@ function matches(pod: Pod, select: Select): boolean {
   return select.names === undefined || select.names.some((name) => name === pod.name || name === pod.uid);
 }
 
-/** The nodes that a selection means, by name, before `pick`; zones already chosen. */
+/** The nodes that match a selection, sorted by name, before `pick`. Zones must already be resolved. */
 export function matchNodes({ nodes }: Cluster, select: Select): Node[] {
   return nodes
     .filter((node) => {
@@ -65,7 +65,7 @@ export function matchNodes({ nodes }: Cluster, select: Select): Node[] {
     .sort((a, b) => byText(a.name, b.name));
 }
 
-/** The workloads that a selection means, by namespace and name, before `pick`. */
+/** The workloads that match a selection, sorted by namespace and name, before `pick`. */
 export function matchWorkloads({ workloads }: Cluster, select: Select): Workload[] {
   return workloads
     .filter((workload) => {
@@ -77,7 +77,7 @@ export function matchWorkloads({ workloads }: Cluster, select: Select): Workload
     .sort((a, b) => byText(a.namespace, b.namespace) || byText(a.ref, b.ref));
 }
 
-/** By code points: ten thousand names are sorted in a moment, which a locale's rules would take seconds for. */
+/** Compares by code point: sorting ten thousand names by locale rules would take seconds. */
 function byText(a: string, b: string): number {
   if (a === b) return 0;
   return a < b ? -1 : 1;
@@ -103,7 +103,7 @@ export function nodeTarget({ name, uid, zone }: Node): Target {
   return { kind: 'node', name, id: uid, zone, roles: [], group: undefined, etcdMember: undefined, node: name };
 }
 
-/** @param takes how many of its pods are taken at once */
+/** @param takes how many of its pods go down at once */
 export function workloadTarget({ namespace, name, uid, ref }: Workload, takes: number): Target {
   return { kind: 'workload', name, id: uid, zone: '', roles: [], group: undefined, etcdMember: undefined, namespace, workload: ref, takes };
 }

@@ -7,36 +7,33 @@ import type { Change, PlatformWatch, RequestWindow, Sender, World } from '../pla
 import type { FaultContext, Permissions } from './fault.ts';
 import type { HitTarget } from './strikes.ts';
 
-/** One series of observations. A probe has one, named as in the drill, or several (one for each member, say). */
+/** One series of observations. A probe has one, named as in the drill, or several, such as one per member. */
 export interface ProbeStream {
   /** The probe's name, or `<probe>/<part>`. */
   readonly name: string;
   /**
-   * What it watches is not what it asks, but an API that lists it, monitoring, or whoever has the data: silence is unknown and not
-   * bad, and a late answer is no outage.
+   * It doesn't ask the watched thing itself, but an API, a monitoring service or whatever has the data. No answer is then unknown rather than
+   * bad, and a late answer is not an outage.
    */
   readonly indirect?: true;
   /** How far its answers may lag behind the platform, in milliseconds. The run waits that much longer, and error bars are that much wider. */
   readonly delayMs?: number | undefined;
   /**
-   * Asks once. Must honour `signal`, which aborts at the question's own deadline. What it throws is a bad answer with
-   * the error's message as the reason. What it tells is recorded with the answer, and also where none comes in time.
+   * Checks once. Must honour `signal`, which aborts at the check's deadline. A thrown error is a bad answer, with its message as the reason.
+   * Details passed to `tell` are recorded even if no answer comes in time.
    */
   ask(signal: AbortSignal, tell?: (detail: NonNullable<Answer['detail']>) => void): Promise<Answer>;
-  /**
-   * For a stream that hears of changes by itself, between two questions: calls `tell` for each as it comes. Returns a
-   * function that ends it.
-   */
+  /** For a stream that learns of changes between checks: calls `tell` for each as it arrives. Returns a function that unsubscribes. */
   follow?(tell: (turn: Turn) => void): () => void;
 }
 
-/** A moment at which what a stream says turned into something else. Times are those of the clock, in milliseconds. */
+/** A moment when a stream's answer changed. Times are clock times, in milliseconds. */
 export interface Turn {
-  /** What it said before, and the last moment at which that is known to have been true. */
+  /** The previous answer, and the last time it is known to have been true. */
   readonly was: Answer;
   readonly notYetMs: number;
   readonly is: Answer;
-  /** When the change arrived, and from when on it surely was so. */
+  /** When the change arrived, and from when it was certainly true. */
   readonly seenMs: number;
   readonly sureMs?: number;
 }
@@ -47,93 +44,93 @@ export interface ProbeContext {
   readonly run: { readonly id: string; readonly drill: string };
   /** The name the drill gave to this probe. */
   readonly name: string;
-  /** How long a question may take, in milliseconds. */
+  /** How long a check may take. */
   readonly timeoutMs: number;
-  /** The one poller of the platform's APIs; undefined when the environment names no AWS. */
+  /** The shared poller of the platform's APIs; undefined if the environment has no AWS. */
   readonly platform: PlatformWatch | undefined;
-  /** All watches on the Kubernetes API; undefined when the environment names none. */
+  /** All watches on the Kubernetes API; undefined if the environment has no Kubernetes. */
   readonly kubernetes: ClusterWatch | undefined;
-  /** When nodes were last heard of; undefined where their leases can't be read. */
+  /** The nodes' last heartbeats; undefined if their leases can't be read. */
   readonly heartbeats?: Heartbeats | undefined;
-  /** The pods that are asked themselves; undefined without Kubernetes. */
+  /** The pods that are asked directly; undefined without Kubernetes. */
   readonly answers?: PodAnswers | undefined;
-  /** What the faults have hit so far: a probe must not take a killed instance's last words for health. */
+  /** What the faults have hit so far: a probe must not mistake a killed instance's last report for health. */
   hit(): readonly HitTarget[];
   /** The calls so far that changed something. */
   changes(): readonly Change[];
   /**
-   * From when until when faults of a kind were in force, by the clock; `toMs` is Infinity while one is.
+   * The clock intervals in which faults of a kind were in force; `toMs` is Infinity while one still is.
    *
-   * @returns undefined where the drill has no such fault
+   * @returns undefined if the drill has no such fault
    */
   inForce(kind: string): readonly { readonly fromMs: number; readonly toMs: number }[] | undefined;
-  /** Records that something changed its state. Times are those of `clock.now()`; they become the run's. */
+  /** Records a state change. Times come from `clock.now()` and are converted to run time. */
   milestone(milestone: Milestone): void;
   /** A line for the journal. */
   note(text: string): void;
   /**
-   * Makes a file in the run's own folder, for a record of another form than the journal's.
+   * Creates a file in the run's folder, for records that don't fit the journal's format.
    *
-   * @throws when there is one of this name, or it can't be made
+   * @throws when the file exists or can't be created
    */
   openFile(name: string): Promise<JournalSink>;
   /**
-   * Writes down, on the disk itself, how to remove what the probe is about to leave on the platform.
+   * Records on disk how to remove what the probe is about to leave on the platform.
    *
-   * @param says what is left there, in a sentence
-   * @returns to be called when it was removed, or could not be
+   * @param says a description of what is left there
+   * @returns a function to call once it is removed, or removal has failed
    */
   leaves(says: string, record: UndoRecord): Promise<(verified: boolean, said: string) => void>;
-  /** A file of {@link openFile} is whole, with so many lines and this SHA-256: what lacks this was cut short, and is no evidence. */
+  /** Records that a file from {@link openFile} is complete, with its line count and SHA-256. A file without this was cut short and is not evidence. */
   recorded(file: string, whole: { readonly lines: number; readonly sha256: string }): void;
-  /** Writes down what has become of events. */
+  /** Records the outcomes of events. */
   events(fates: EventFates): void;
 }
 
-/** What has become of the events that a probe publishes, since it told last. Times are those of the clock. */
+/** The outcomes of a probe's events since its last report. Times are clock times. */
 export interface EventFates {
   /** The key of an event is its number modulo this. */
   readonly keys: number;
-  /** Three for each event: its number, when it was sent, and after how many milliseconds it was acknowledged, or -1. */
+  /** Three numbers per event: its number, when it was sent, and the milliseconds until it was acknowledged, or -1. */
   readonly published: readonly number[];
-  /** Two for each time that one was read back: its number, and when. */
+  /** Two numbers per delivery: the event's number, and when it arrived. */
   readonly arrived: readonly number[];
-  /** Nothing more comes: until when somebody read, after how long without it an acknowledged event is lost, and how many events consumers still had in hand. */
+  /** Set on the last report: when reading stopped, how long until an acknowledged event counts as lost, and how many events consumers were still processing. */
   readonly ended?: { readonly readUntilMs: number; readonly lostMs: number; readonly inHand?: number };
 }
 
-/** What there is to look at while nothing has begun. The environment names all that the kind needs. */
+/** What a probe can inspect before the run starts. The environment has everything that the kind needs. */
 export interface ProbeOutlook extends Pick<ProbeContext, 'world' | 'clock' | 'name' | 'timeoutMs'> {
   readonly inventory: Inventory;
   /** Lists what the inventory does not have. */
   readonly kubernetes: Pick<ClusterWatch, 'list'> | undefined;
 }
 
-/** What a drill is about to do, for a probe that can tell what it will see then. */
+/** What a drill is about to do, so that a probe can predict what it will see. */
 export interface Foresight {
   readonly inventory: Inventory;
-  /** All that is hit. */
+  /** Everything that is hit. */
   readonly hit: readonly Target[];
-  /** Those of them that are gone for good: others have to come in their place. */
+  /** The targets that are gone for good and have to be replaced. */
   readonly killed: readonly Target[];
   readonly quorum: QuorumSum | null;
 }
 
-/** Whether what a probe watches will be down, as far as the platform as it is now tells. */
+/** Whether what a probe watches will be down, judging by the platform's current state. */
 export interface Prospect {
   readonly down: 'no' | 'yes' | 'perhaps';
   /** Why, in words. */
   readonly says: string;
 }
 
-/** A series of requests at a constant rate, more than could be told one by one: each window of them is one observation. */
+/** Requests at a constant rate, too many to record one by one: each window of them is one observation. */
 export interface RequestStream {
-  /** As that of a {@link ProbeStream}. */
+  /** As in {@link ProbeStream}. */
   readonly name: string;
   readonly sender: Sender;
-  /** Requests in a second. */
+  /** Requests per second. */
   readonly perSecond: number;
-  /** What a window says as one answer. */
+  /** Reduces a window to one answer. */
   answerOf(window: RequestWindow): Answer;
 }
 
@@ -143,55 +140,54 @@ export interface OpenProbe {
   close(): Promise<void>;
 }
 
-/** A way to watch something. One file in `runner/probes/` each, its default export; the file's name is the kind. */
+/** A way to watch something. Each is the default export of one file in `runner/probes/`, whose name is the kind. */
 export interface Probe<P extends object = object> {
-  /** One line for people who choose a probe; beside the name it fits into 80 columns. */
+  /** One line for people choosing a probe; it fits in 80 columns next to the name. */
   readonly summary: string;
-  /** What else they should know, in sentences. */
+  /** Further details, in full sentences. */
   readonly description?: string;
   /** What a drill might say under this kind, besides `kind`. */
   readonly example: Omit<z.input<typeof probeBase>, 'kind'> & { readonly [key in keyof NoInfer<P>]?: unknown };
-  /** The keys that this kind adds to those that all probes have. */
+  /** The keys that this kind adds to the common ones. */
   readonly schema: z.ZodObject;
   readonly selects: readonly string[];
   readonly permissions: Permissions;
-  /** What the environment has to name for it, besides AWS where it has rights there. */
+  /** The sections that the environment must have, in addition to AWS if the probe needs IAM permissions. */
   readonly needs?: readonly Exclude<EnvironmentPart, 'aws'>[];
-  /** What it needs besides, for what a drill asks of it. */
+  /** Further needs that depend on the drill's settings. */
   asks?(spec: ProbeSpec & P): {
     readonly needs?: readonly ('kubernetes' | 'reach')[];
-    /** In the namespace of the selection, where it names one. */
+    /** In the selection's namespace, if it has one. */
     readonly permissions?: Permissions;
-    /** In another one, which a key of its own names. */
+    /** In another namespace, named by one of the probe's own keys. */
     readonly elsewhere?: { readonly namespace: string | undefined; readonly permissions: Permissions };
   };
-  /** Whom it sends requests to and how many in a second, for the guard: only what the environment allows is sent. */
+  /** The hosts that it sends requests to, and how many per second, so that the guard can check them against the environment. */
   traffic?(spec: P): Pick<TrafficDemand, 'hosts' | 'perSecond'>;
-  /** How many operations in a second it asks of etcd, where that is more than a question each turn; for the guard. */
+  /** Its etcd operations per second, if more than one per check; for the guard. */
   etcdRate?(spec: P): number;
   /**
-   * Looks whether it can work as the drill has it on the platform as it is, before anything is touched: `plan` refuses what `run`
-   * would.
+   * Checks that it can work as configured on the current platform, before anything is touched, so that `plan` refuses what `run` would.
    *
    * @returns the delay that its streams will have, if any
    * @throws ExpectedError when it can't
    */
   suits?(spec: ProbeSpec & P, outlook: ProbeOutlook): void | Promise<void | Pick<ProbeStream, 'delayMs'>>;
   /**
-   * What it will see once a drill has hit its targets, for the plan.
+   * Predicts, for the plan, what it will see once the drill has hit its targets.
    *
-   * @returns undefined when that can't be told
+   * @returns undefined if that can't be predicted
    */
   foresee?(spec: ProbeSpec & P, foresight: Foresight): Prospect | undefined;
-  /** Whether it goes by what pods answer themselves, where they can be asked, and by how old reports of nodes are. */
+  /** Whether it asks pods directly where it can, and takes the age of node reports into account. */
   readonly asksPods?: true;
-  /** Likewise by what targets of load balancers answer. */
+  /** The same for load balancer targets. */
   readonly asksTargets?: true;
-  /** Whether it records a history, for an SLO `consistent`. */
+  /** Whether it records a history, for the `consistent` SLO. */
   readonly records?: true;
   /** Whether it publishes events and reads them back, for the SLOs `lossless`, `duplicates` and `ordered`. */
   readonly followsEvents?: true;
-  /** Used where the drill gives no `every` or `timeout`; milliseconds. */
+  /** Used if the drill gives no `every` or `timeout`. */
   readonly defaults: { readonly everyMs: number; readonly timeoutMs: number };
   /**
    * Connects, ready to be asked.
@@ -199,13 +195,13 @@ export interface Probe<P extends object = object> {
    * @throws ExpectedError when the probe can't work here at all
    */
   open(spec: ProbeSpec & P, context: ProbeContext): Promise<OpenProbe>;
-  /** Removes what an open probe has left, as a fault's `undo` does, when the process has died before it could. */
+  /** Removes what a probe left behind when the process died, like a fault's `undo`. */
   undo?(record: UndoRecord, context: FaultContext): Promise<string>;
-  /** As a fault's `byHand`. */
+  /** Like a fault's `byHand`. */
   byHand?(record: UndoRecord, environment: Environment): readonly string[];
 }
 
-/** Helps a probe's file to be checked against the contract while its own parameters stay typed. */
+/** Checks a probe's file against the contract while keeping its own parameters typed. */
 export function defineProbe<P extends object>(probe: Probe<P>): Probe<P> {
   return probe;
 }
@@ -214,7 +210,7 @@ export function defineProbe<P extends object>(probe: Probe<P>): Probe<P> {
 export interface TrafficDemand {
   /** `probe pay`, `load customers`. */
   readonly who: string;
-  /** `host:port` of each that is asked, proxies included. */
+  /** The `host:port` of every destination, including proxies. */
   readonly hosts: readonly string[];
   readonly perSecond: number;
 }

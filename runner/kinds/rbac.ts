@@ -3,19 +3,19 @@ import type { RbacRule } from './fault.ts';
 
 const apps = ['deployments', 'statefulsets', 'daemonsets', 'replicasets'];
 
-/** What belongs to no namespace: which cluster this is, its nodes and their zones. Every look at a cluster reads it. */
+/** The cluster-scoped reads that every inventory needs: the cluster's identity, its nodes and their zones. */
 export const clusterRules: readonly RbacRule[] = [inCluster('', ['namespaces'], ['get', 'list']), inCluster('', ['nodes'], ['list'])];
 
 /** What an inventory reads for a fault that selects pods or workloads. */
 export const inventoryRules: readonly RbacRule[] = [...clusterRules, inNamespaces('', ['pods'], ['list']), inNamespaces('apps', apps, ['list'])];
 
-/** The same for a fault that takes a node with all that runs on it, which may be of any namespace. */
+/** The same for a fault that takes down a node with all its pods, which may be in any namespace. */
 export const nodeInventoryRules: readonly RbacRule[] = [...clusterRules, inCluster('', ['pods'], ['list']), inCluster('apps', apps, ['list'])];
 
-/** By which commands get onto nodes, by pods of ours in one namespace. */
+/** Needed to run commands on nodes, through our own pods in one namespace. */
 export const reachingRules: readonly RbacRule[] = [inCluster('', ['nodes'], ['list']), inNamespaces('', ['pods'], ['create', 'delete', 'get', 'list']), inNamespaces('', ['pods/exec'], ['create', 'get'])];
 
-/** By which a run follows what it has hit, and what replaces it. */
+/** Needed to follow what a run has hit, and its replacements. */
 export const followingRules: readonly RbacRule[] = [
   inCluster('', ['nodes'], ['list', 'watch']),
   inNamespaces('', ['pods'], ['list', 'watch']),
@@ -25,7 +25,7 @@ export const followingRules: readonly RbacRule[] = [
 /** Where each node's kubelet renews a lease that is named after it. */
 export const leasesOfNodes = 'kube-node-lease';
 
-/** By which it is known when a node was last heard of. */
+/** Needed to see each node's last heartbeat. */
 export const heartbeatRule: RbacRule = { apiGroups: ['coordination.k8s.io'], resources: ['leases'], verbs: ['list', 'watch'], namespaced: true, only: leasesOfNodes };
 
 /** In the namespaces that a drill touches. */
@@ -33,17 +33,17 @@ export function inNamespaces(apiGroup: string, resources: readonly string[], ver
   return { apiGroups: [apiGroup], resources, verbs, namespaced: true };
 }
 
-/** For what the harness makes for itself: in the namespace that the drill names, or else in {@link ownNamespace}. */
+/** For firedrill's own objects: in the namespace that the drill names, or else in {@link ownNamespace}. */
 export function inOwnNamespace(apiGroup: string, resources: readonly string[], verbs: readonly string[]): RbacRule {
   return { apiGroups: [apiGroup], resources, verbs, namespaced: true, own: true };
 }
 
-/** Where the harness keeps what is its own when nothing else is said: the first namespace that the environment allows, or else `default`. */
+/** The default namespace for firedrill's own objects: the first one that the environment allows, or else `default`. */
 export function ownNamespace(environment: Pick<Environment, 'kubernetes'> | undefined): string {
   return environment?.kubernetes?.namespaces?.[0] ?? 'default';
 }
 
-/** In the whole cluster: for what belongs to no namespace. */
+/** Cluster-wide, for resources that have no namespace. */
 export function inCluster(apiGroup: string, resources: readonly string[], verbs: readonly string[]): RbacRule {
   return { apiGroups: [apiGroup], resources, verbs, namespaced: false };
 }

@@ -4,9 +4,9 @@ import { ExpectedError, matchesPatterns, NothingSelected, shortName, type EtcdMe
 import { whatIsThere, type Selectable } from './what-is-there.ts';
 
 /**
- * The running instances that a selection means, in the order of their names, before `pick`.
+ * The running instances that match a selection, sorted by name, before `pick`.
  *
- * @param select zones already chosen
+ * @param select with zones already resolved
  */
 export function matchInstances(inventory: Inventory, select: Select): Instance[] {
   return inventory.instances
@@ -24,8 +24,8 @@ function matches(instance: Instance, select: Select): boolean {
 }
 
 /**
- * Draws from the candidates as `pick` says. Percentages are rounded down, to one at the least; `minority` is the most that
- * leaves a majority, `majority` the fewest that don't leave one.
+ * Picks from the candidates as `pick` says. Percentages round down, but to at least one; `minority` is the most that still leaves a majority,
+ * `majority` the fewest that doesn't.
  */
 export function pickFrom<T extends { readonly zone: string }>(candidates: readonly T[], pick: Choice, rng: Rng): T[] {
   if (pick === 'all') return [...candidates];
@@ -47,7 +47,7 @@ function countOf(pick: Exclude<Choice, 'all' | 'one-per-zone'>, total: number): 
 }
 
 /**
- * @param there among what the selection was to find something: the machines of an inventory, or other things
+ * @param there what the selection chose from: the machines of an inventory, or other things
  * @throws ExpectedError when nothing was selected, or fewer than asked for: an empty selection is never a pass
  */
 export function requireTargets<T>(found: readonly T[], select: Select | undefined, faultId: string, what: string, there?: Inventory | readonly Selectable[]): void {
@@ -61,8 +61,8 @@ export function requireTargets<T>(found: readonly T[], select: Select | undefine
   }
 }
 
-/** The same of what only EC2 has: machines that the environment lists are no help then. */
-export function requireInstances<T>(found: readonly T[], { id, select }: Pick<FaultSpec, 'id' | 'select'>, { instances }: Inventory, what = 'running instance of EC2'): void {
+/** The same for EC2 only: machines that the environment lists don't count. */
+export function requireInstances<T>(found: readonly T[], { id, select }: Pick<FaultSpec, 'id' | 'select'>, { instances }: Inventory, what = 'running EC2 instance'): void {
   requireTargets(found, select, id, what, instances.filter(({ state }) => state === 'running'));
 }
 
@@ -71,7 +71,7 @@ export function describeSelect(select: Select | undefined): string {
   return `{ ${parts.join(', ')} }`;
 }
 
-/** The inventory with all machines that commands can be run on in place of the instances, where there are any. */
+/** The inventory with its instances replaced by all machines that commands can run on, if there are any. */
 export function machinesIn(inventory: Inventory): Inventory {
   return inventory.machines ? { ...inventory, instances: inventory.machines } : inventory;
 }
@@ -92,7 +92,7 @@ export function targetOf(instance: Instance, inventory: Inventory): Target {
   };
 }
 
-/** The members that a selection means, with the running instance of each, in the order of their names, before `pick`. */
+/** The members that match a selection, each with its running instance, sorted by name, before `pick`. */
 export function matchMembers(inventory: Inventory, select: Select): { member: EtcdMember; instance: Instance; zone: string }[] {
   const leader = leaderOf(inventory);
   const instances = matchInstances(inventory, select);
@@ -102,13 +102,13 @@ export function matchMembers(inventory: Inventory, select: Select): { member: Et
   });
 }
 
-/** The running instances that a selection means, by what they are as machines and, where it says so, as etcd members. */
+/** The running instances that match a selection, as machines and, if it says so, as etcd members. */
 export function matchMachines(inventory: Inventory, select: Select): Instance[] {
   const byMember = select.leader !== undefined || select.follower !== undefined;
   return byMember ? [...new Set(matchMembers(inventory, select).map(({ instance }) => instance))] : matchInstances(inventory, select);
 }
 
-/** Whether a member is what the selection says of leader and followers. */
+/** Whether a member matches the selection's `leader` and `follower`. */
 export function matchesLeadership(member: EtcdMember, select: Select, leader: string | undefined): boolean {
   const leads = member.id === leader;
   if (select.leader !== undefined && leads !== select.leader) return false;
@@ -125,7 +125,7 @@ export function leaderOf(inventory: Inventory): string | undefined {
   return [...votes].sort((a, b) => b[1] - a[1])[0]?.[0];
 }
 
-/** Whether a node is what a selection means, as far as it speaks of nodes. */
+/** Whether a node matches the selection's keys that apply to nodes. */
 export function matchesNode(
   node: { readonly name: string; readonly instanceId: string | undefined; readonly zone: string; readonly labels: Readonly<Record<string, string>> },
   { names, labels = {}, zone, notZone }: Select,

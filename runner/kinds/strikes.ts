@@ -1,17 +1,17 @@
 import type { Target } from '../core/index.ts';
 
-/** What a fault has hit, or is about to: until the call that does it is answered, or where the injection failed, nobody knows whether it has. */
+/** What a fault has hit or is about to hit. Until the call returns, or if the injection failed, that is uncertain. */
 export type HitTarget = Target & {
   readonly isUnsure?: true;
-  /** When that call was sent, on the clock: until then it was as before. Left out where no call was its own. */
+  /** The clock time when that call was sent; the target was unaffected until then. Absent if it had no call of its own. */
   readonly sentMs?: number;
-  /** When its fault began to be undone, on the clock: it may be over for it since. */
+  /** The clock time when the undo began; the target may have been restored at any time since. */
   readonly undoingMs?: number;
-  /** When its fault was over, on the clock: undone or, where there is nothing to undo, done. Left out while it is in force. */
+  /** The clock time when the fault was undone or, if it has no undo, completed. Absent while it is in force. */
   readonly restoredMs?: number;
 };
 
-/** What one injection has hit so far, and when: each target from its own call on. Times are those of the clock, in milliseconds. */
+/** What one injection has hit so far, each target from the time of its own call. Times are clock times, in milliseconds. */
 export class Strikes {
   readonly #targets: readonly Target[];
   readonly #now: () => number;
@@ -44,12 +44,12 @@ export class Strikes {
     for (const id of ids) this.#spared.set(id, why);
   }
 
-  /** These were taken for lost, and live on after all. */
+  /** These were presumed lost but survived after all. */
   lives(ids: readonly string[]): void {
     for (const id of ids) this.#alive.add(id);
   }
 
-  /** The injection is over: whatever was not spared counts as hit; where it failed, only perhaps what no answered call has hit. */
+  /** Ends the injection: everything not spared counts as hit. If it failed, targets without a completed call are only possibly hit. */
   end(how: 'injected' | 'failed'): void {
     this.#ended = how;
   }
@@ -58,12 +58,12 @@ export class Strikes {
     this.#undoingMs = this.#now();
   }
 
-  /** The fault is over: what it hit, and lives, can answer again. */
+  /** Ends the fault: surviving targets can answer again. */
   restored(): void {
     this.#restoredMs = this.#now();
   }
 
-  /** The targets that count as hit by now. */
+  /** The targets that currently count as hit. */
   hit(): HitTarget[] {
     const hit = this.#targets.filter(({ id }) => !this.#spared.has(id) && (this.#ended !== undefined || this.#hits.has(id)));
     return hit.map((target) => {
@@ -80,7 +80,7 @@ export class Strikes {
     });
   }
 
-  /** For the journal; what is nothing is left out. */
+  /** For the journal; empty parts are left out. */
   recorded(runTime: (clockMs: number) => number): { spared?: string[]; why?: Record<string, string>; hits?: Record<string, [number, number]> } {
     const spared = this.#targets.flatMap(({ id }) => (this.#spared.has(id) ? [id] : []));
     const why = spared.flatMap((id) => (this.#spared.get(id) ? [[id, this.#spared.get(id)!] as const] : []));

@@ -11,15 +11,15 @@ export interface Selectable {
   readonly labels?: Readonly<Record<string, string>>;
   readonly namespace?: string;
   readonly node?: string | undefined;
-  /** Of a pod. */
+  /** For a pod. */
   readonly workload?: string | undefined;
-  /** Of a workload. */
+  /** For a workload. */
   readonly ref?: string;
 }
 
 const tagsOf = (tags: Selectable['tags'], asked: Selectable['tags'] = {}): string[] => Object.entries(tags ?? {}).flatMap(([key, value]) => (key in asked ? [`${key}=${value}`] : []));
 
-/** What a selection could say under each of its keys. */
+/** The values that a selection could use for each key. */
 const valuesOf: { readonly [K in keyof Select]?: (one: Selectable, select: Select) => readonly (string | undefined)[] } = {
   role: ({ roles }) => roles ?? [],
   zone: ({ zone, zones }) => zones ?? [zone],
@@ -31,14 +31,14 @@ const valuesOf: { readonly [K in keyof Select]?: (one: Selectable, select: Selec
 };
 
 /**
- * What there is in place of what a selection means, and what would match under the keys that it has:
- * `there are peer-1, peer-2 and 7 more (role: etcd; zone: eu-west-1a, eu-west-1b)`.
+ * Describes what exists when a selection matches nothing, with the values available for its keys: `there are peer-1, peer-2 and 7 more (role:
+ * etcd; zone: eu-west-1a, eu-west-1b)`.
  *
  * @param there an inventory stands for its machines
  */
 export function whatIsThere(select: Select = {}, there: Inventory | readonly Selectable[]): string {
   const all = 'instances' in there ? runningIn(there) : there;
-  if (all.length === 0) return 'instances' in there ? (membersAstray(there) ?? `there is no machine: ${howToList}`) : 'there is none at all';
+  if (all.length === 0) return 'instances' in there ? (membersAstray(there) ?? `there is no machine: ${howToList}`) : 'there are none at all';
   const offers = (Object.keys(valuesOf) as (keyof typeof valuesOf)[]).flatMap((key) => {
     if (select[key] === undefined) return [];
     const values = all.flatMap((one) => valuesOf[key]!(one, select)).filter((value) => value !== undefined && value !== '');
@@ -47,15 +47,15 @@ export function whatIsThere(select: Select = {}, there: Inventory | readonly Sel
   return `${namesOf(all)}${offers.length > 0 ? ` (${offers.join('; ')})` : ''}`;
 }
 
-const howToList = 'list those that no API tells of in the environment file, under machines';
+const howToList = 'add machines that no API reports to the environment file, under machines';
 
-/** Why no member of etcd can be hit with its machine: nothing tells which that is. Undefined where it is known of one, and where there are none. */
+/** Why no etcd member can be hit through its machine: none of their machines is known. Undefined if one is, or if there are no members. */
 export function membersAstray(inventory: Inventory): string | undefined {
   const members = inventory.etcd?.members ?? [];
   if (members.length === 0 || members.some(({ instanceId }) => instanceId !== undefined)) return undefined;
   const hosts = members.map(({ name, endpoint, clientUrls: [url = ''] }) => `${name} at ${endpoint ?? url}`);
   const machines = runningIn(inventory);
-  return `etcd has ${distinct(hosts)}, on no machine that is known${machines.length > 0 ? `, and ${namesOf(machines)}` : ''}; ${howToList}, by these addresses`;
+  return `etcd has ${distinct(hosts)}, but not on any known machine${machines.length > 0 ? `; ${namesOf(machines)}` : ''}; ${howToList}, with these addresses`;
 }
 
 function runningIn({ machines, instances }: Inventory): readonly Selectable[] {

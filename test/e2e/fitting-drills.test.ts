@@ -38,11 +38,11 @@ describe('drills that fit an etcd with one member in each zone', function () {
 
   it('are named in place of one that has nothing to hit there', async () => {
     const { stderr } = await expectExit(2, 'plan', 'etcd-leader-loss', '--env', env);
-    assert.match(stderr, /matches no etcd member on a running EC2 instance or in a pod; there is none at all\nwhat this platform can run: etcd-leader-paused, /);
+    assert.match(stderr, /matches no etcd member on a running EC2 instance or in a pod; there are none at all\nwhat this platform can run: etcd-leader-paused, /);
   });
 
   it('are all that a forecast recommends', async () => {
-    assert.doesNotMatch((await expectExit(0, 'forecast', '--env', env)).stdout, /firedrill run|silent members/);
+    assert.doesNotMatch((await expectExit(0, 'forecast', '--env', env)).stdout, /firedrill run|unhealthy members/);
   });
 
   it('are refused with whose limit it is, and where that stands', async () => {

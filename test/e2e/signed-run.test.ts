@@ -49,7 +49,7 @@ recovery: { timeout: 3m, stableFor: 100ms }
 
   it('breaks nothing when the key cannot sign', async () => {
     const { stderr } = await expectExit(2, ...runWith('nothing'));
-    assert.match(stderr, /nothing can be signed with the key \S+nothing: /);
+    assert.match(stderr, /cannot sign with the key \S+nothing: /);
     assert.equal(lab.aws.callCounts()['ec2:StopInstances'], undefined);
   });
 

@@ -45,7 +45,7 @@ describe('drills of Kubernetes in bad weather, in the lab', () => {
     await strictBudget();
     const quorum = await quorumToLose(cluster.lab);
     const running = run('id: drain, kind: node-drain, at: 0s, within: 20s, select: { pick: 1 }', '50s', '--undo-timeout', '5s', '--recovery-timeout', '5s', '--no-watchdog');
-    await running.says(/the eviction of web-\S+ in shop is refused, trying again/);
+    await running.says(/the eviction of web-\S+ in shop was refused, retrying/);
     await quorum.take();
     const { code, stdout } = await running.ended;
     assert.equal(code, 6, stdout);

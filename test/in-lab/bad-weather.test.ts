@@ -119,7 +119,7 @@ describe('drills in bad weather, and beside other people, in the lab', () => {
 
   it('a zone that does not exist is bad input', async () => {
     const { stderr } = await expectExit(2, 'run', 'zone-partition', '--lab', lab, '--out', runs.path, '--set', 'zone=eu-west-1z');
-    assert.match(stderr, /fault network: select .*eu-west-1z.* matches no running instance/);
+    assert.match(stderr, /fault network: select .*eu-west-1z.* matches no running EC2 instance/);
     assert.ok(runs.isEmpty());
   });
 

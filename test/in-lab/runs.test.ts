@@ -59,7 +59,7 @@ describe('runs in the lab', () => {
 
   it('a selection that matches nothing is bad input, not a pass', async () => {
     const { stderr } = await expectExit(2, 'run', 'etcd-zone-plus-one', '--lab', lab, '--out', runs.path, '--set', 'zone=eu-west-1z');
-    assert.match(stderr, /fault zone: select .*eu-west-1z.* matches no running instance/);
+    assert.match(stderr, /fault zone: select .*eu-west-1z.* matches no running EC2 instance/);
     assert.ok(runs.isEmpty());
   });
 

@@ -7,15 +7,15 @@ import type { Finder } from './whereabouts.ts';
 const askedAtOnce = 8;
 const crossZone = 'load_balancing.cross_zone.enabled';
 
-/** A target group, before it is known where its targets are. */
+/** A target group whose targets have not been located yet. */
 export interface Balanced extends Omit<SeenTargetGroup, 'targets'> {
   readonly targetType: string;
   readonly targets?: readonly RegisteredTarget[];
 }
 
 /**
- * Reads the target groups that load balancers send to. Functions have no machines, and a load balancer behind another one has target
- * groups of its own: both are left out.
+ * Reads the target groups that load balancers send to. Lambda targets have no machines, and a load balancer behind another has its own target
+ * groups, so both are left out.
  */
 export async function readBalancing(world: World, attempt: Attempt, signal: AbortSignal | undefined): Promise<Balanced[]> {
   if (!world.environment.aws) return [];
@@ -45,7 +45,7 @@ async function ofEach<T extends object, Answer>(all: readonly T[], ask: (one: T)
   return answers;
 }
 
-/** The target group decides, or leaves it to its load balancer; an application load balancer always does it. */
+/** The target group decides, or defers to its load balancer; an Application Load Balancer always sends across zones. */
 async function crossesZones({ arn, balancers: [balancer = ''] }: TargetGroup, client: LoadBalancingClient, signal: AbortSignal | undefined): Promise<boolean> {
   const own = (await client.attributes(arn, signal)).get(crossZone);
   if (own === 'true' || own === 'false') return own === 'true';
@@ -57,7 +57,7 @@ export function placed(groups: readonly Balanced[], find: Finder): SeenTargetGro
   return groups.map(({ targetType, targets, ...group }) => ({
     ...group,
     ...(targets && {
-      // What drains is no part of it any more.
+      // Draining targets no longer count.
       targets: targets.filter(({ state }) => state !== 'draining').map(({ id, state, zone }) => {
         const found = targetType === 'instance' ? { on: id } : find([id]);
         const pod = found && 'pod' in found ? found.pod : undefined;

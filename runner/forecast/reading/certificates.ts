@@ -2,7 +2,7 @@ import { etcdCertificates, type SeenCertificate, type World } from '../../platfo
 import type { Clock } from '../../core/index.ts';
 import type { Attempt } from './cluster.ts';
 
-/** Looks at the certificates of the API server, of the kubeconfig and of etcd, on connections of their own. */
+/** Reads the certificates of the API server, the kubeconfig and etcd, over separate connections. */
 export async function readCertificates(world: World, clock: Clock, attempt: Attempt, signal: AbortSignal | undefined): Promise<SeenCertificate[]> {
   const { etcd, kubernetes } = world.environment;
   const seen = await Promise.all([

@@ -8,28 +8,28 @@ import type { Part, SeenNode, SeenPod, Snapshot } from '../snapshot.ts';
 import { needsOf, termsOf } from './pod-needs.ts';
 import { workloadOf } from './workload.ts';
 
-/** Reads one part, and again where asking again may help; where that fails, notes why and gives what stands for it. */
+/** Reads one part, retrying if that may help. On failure, records why and returns the fallback. */
 export type Attempt = <T>(part: Part, read: () => Promise<T>, otherwise: T, tries?: number) => Promise<T>;
 
 export type ClusterParts = Pick<Snapshot, 'nodes' | 'needs' | 'pods' | 'workloads' | 'services' | 'budgets' | 'volumes' | 'namespaces'>;
 
-/** Of a pod only what a scheduler heeds is read: the rest is most of its text. */
+/** Only the fields that the scheduler uses are read: the others make up most of a pod. */
 const pods: Resource = { ...resources.pods, unread: ['env', 'envFrom', 'args', 'command', 'ports', 'volumeMounts', 'securityContext', 'lifecycle', 'readinessProbe', 'livenessProbe', 'startupProbe', 'topologySpreadConstraints', 'containerStatuses', 'sources', 'items'] };
 
-/** A page of a list may take a busy API server so long: nobody waits for a forecast as a drill waits for an answer. */
+/** A busy API server may take this long per page; a forecast can wait longer than a drill. */
 const pageDeadlineMs = 30_000;
 
 interface ClusterInput {
   readonly connection: KubernetesConnection;
-  /** Those that the environment allows. */
+  /** The namespaces that the environment allows. */
   readonly allowed: readonly string[] | undefined;
   readonly attempt: Attempt;
-  /** Is told which pod has an address; left out where nobody asks for that. */
+  /** Filled with pods by address; undefined if that isn't needed. */
   readonly podAt: Map<string, SeenPod> | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Reads what a forecast needs of a cluster, each kind of object apart from the others. */
+/** Reads what a forecast needs from a cluster, each kind of object independently. */
 export async function readCluster({ connection, allowed, attempt, podAt, signal }: ClusterInput): Promise<ClusterParts> {
   const namespaces = allowed?.length ? await attempt('pods', () => whereToList(resources.pods, allowed, connection, { signal }), allowed) : undefined;
   const scopes = namespaces?.map((namespace) => ({ namespace })) ?? [{}];
@@ -47,7 +47,7 @@ export async function readCluster({ connection, allowed, attempt, podAt, signal 
       list<V1DaemonSet, Snapshot['workloads'][number]>(resources.daemonsets, (raw) => workloadOf('daemonset', raw)),
       list<V1ReplicaSet, Snapshot['workloads'][number]>(resources.replicasets, (raw) => (raw.metadata?.ownerReferences?.some(({ controller }) => controller) ? undefined : workloadOf('replicaset', raw))),
     ])).flat(), []),
-    // One that selects nothing is served by somebody's own addresses.
+    // A Service without a selector has manually managed endpoints.
     attempt('services', () => list<V1Service, { namespace: string; name: string }>(resources.services, ({ metadata, spec }) => (spec?.selector && spec.type !== 'ExternalName' ? { namespace: metadata?.namespace ?? '', name: metadata?.name ?? '' } : undefined)), []),
     attempt('services', () => list<V1EndpointSlice, V1EndpointSlice>(resources.endpointslices, (raw) => raw), []),
     attempt('budgets', () => list<V1PodDisruptionBudget, Snapshot['budgets'][number]>(resources.poddisruptionbudgets, budgetOf), []),
@@ -79,7 +79,7 @@ function nodeOf({ metadata, spec, status }: V1Node): SeenNode {
   };
 }
 
-/** Keeps of each pod what a forecast needs. Thousands ask for the same: that is kept once. */
+/** Keeps only what a forecast needs from each pod. Thousands have the same needs, which are stored once. */
 function podReader(podAt: Map<string, SeenPod> | undefined): { readonly needs: Snapshot['needs']; read(raw: V1Pod): SeenPod | undefined } {
   const needs: Snapshot['needs'] = [];
   const known = new Map<string, number>();
@@ -95,7 +95,7 @@ function podReader(podAt: Map<string, SeenPod> | undefined): { readonly needs: S
     read(raw) {
       const { metadata, spec, status } = raw;
       const isOver = status?.phase === 'Succeeded' || status?.phase === 'Failed';
-      // The API's picture of a static pod belongs to its node.
+      // A mirror pod belongs to its node.
       const isMirror = metadata?.annotations?.['kubernetes.io/config.mirror'] !== undefined;
       if (isOver) return undefined;
       const claims = (spec?.volumes ?? []).flatMap(({ name, persistentVolumeClaim, ephemeral }) => persistentVolumeClaim?.claimName ?? (ephemeral ? `${metadata?.name}-${name}` : []));
@@ -109,7 +109,7 @@ function podReader(podAt: Map<string, SeenPod> | undefined): { readonly needs: S
         needs: placeOf(raw),
         ...(claims.length === 0 ? {} : { claims }),
       };
-      // In the network of its node it has that node's.
+      // A pod on the host network has its node's address.
       if (podAt && !spec?.hostNetwork) for (const { ip } of status?.podIPs ?? []) podAt.set(ip, pod);
       return pod;
     },
@@ -132,7 +132,7 @@ function servicesOf(services: readonly { readonly namespace: string; readonly na
   });
 }
 
-/** Older volumes have their zone as a label alone. */
+/** Older volumes only have their zone as a label. */
 const zoneLabels = ['topology.kubernetes.io/zone', 'failure-domain.beta.kubernetes.io/zone'];
 
 function volumesOf(claims: readonly V1PersistentVolumeClaim[], volumes: readonly V1PersistentVolume[]): Snapshot['volumes'] {

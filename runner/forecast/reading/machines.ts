@@ -4,11 +4,11 @@ import type { Snapshot } from '../snapshot.ts';
 import type { Attempt } from './cluster.ts';
 
 export interface MachineParts extends Pick<Snapshot, 'machines' | 'groups' | 'subnets'> {
-  /** Those that run, as etcd's members are looked for among them. */
+  /** The running instances, among which etcd members are looked up. */
   readonly instances: readonly Instance[];
 }
 
-/** Reads the machines that AWS and the environment file tell of, and the groups that replace them. */
+/** Reads the machines from AWS and the environment file, and the groups that replace them. */
 export async function readMachines(world: World, attempt: Attempt, signal: AbortSignal | undefined): Promise<MachineParts> {
   const options = signal ? { signal } : {};
   const hasAws = world.environment.aws !== undefined;

@@ -3,7 +3,7 @@ import type { NodeTerm, PodNeeds } from '../snapshot.ts';
 
 type Requests = Readonly<Record<string, string>>;
 
-/** What a scheduler heeds of a pod. */
+/** What the scheduler considers about a pod. */
 export function needsOf({ metadata, spec }: Pick<V1Pod, 'metadata' | 'spec'>): PodNeeds {
   const terms = termsOf(spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution);
   const unclear = unclearIn(spec, metadata?.labels ?? {});
@@ -18,7 +18,7 @@ export function needsOf({ metadata, spec }: Pick<V1Pod, 'metadata' | 'spec'>): P
   };
 }
 
-/** Initialising containers run one after another and before the others, but for those that go on running beside them. */
+/** Init containers run one at a time before the others, except sidecars, which keep running alongside them. */
 function requested(spec: V1PodSpec | undefined, resource: string): number {
   const of = (requests: Requests | undefined): number => amountOf(requests?.[resource]);
   let beside = 0;
@@ -42,12 +42,12 @@ function requirementOf({ key, operator, values = [] }: { readonly key: string; r
 
 const counted = new Set(['cpu', 'memory']);
 
-/** What decides besides where it can run, and takes more than nodes and their room to tell. */
+/** Other scheduling constraints, which can't be evaluated from nodes and their capacity alone. */
 function unclearIn(spec: V1PodSpec | undefined, labels: Readonly<Record<string, string>>): string | undefined {
   const other = spec?.containers.flatMap(({ resources }) => Object.keys(resources?.requests ?? {})).find((resource) => !counted.has(resource));
   if (other !== undefined) return `request for ${other}`;
   if (spec?.affinity?.podAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.length) return 'required pod affinity';
-  // To keep away from its own kind keeps no pod out when none of them is left.
+  // Anti-affinity to its own workload doesn't block a pod once none of the others is left.
   const avoids = spec?.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
   const isOwn = avoids.every(({ labelSelector: { matchLabels = {}, matchExpressions = [] } = {} }) =>
     Object.entries(matchLabels).every(([key, value]) => labels[key] === value) && matchExpressions.every(({ key, operator, values = [] }) => operator === 'In' && values.includes(labels[key] ?? '')));

@@ -9,13 +9,13 @@ import { readMachines } from './machines.ts';
 import { readTopics, withBrokers } from './topics.ts';
 import { finderIn, withMachines } from './whereabouts.ts';
 
-/** How often a platform is read that changes meanwhile, and a part that gives no answer; and the pause between. */
+/** How many times to read a platform that keeps changing, or a part that doesn't answer; and the pause in between. */
 const readings = 3;
 const pauseMs = 1_000;
 
 /**
- * Reads all that a forecast needs, and changes nothing. What these credentials may not read, or does not answer, is noted with the
- * reason; the rest is read all the same. What doesn't fit together, as something changed in between, is read again.
+ * Reads everything that a forecast needs, and changes nothing. Parts that these credentials may not read, or that don't answer, are noted with
+ * the reason, and the rest is still read. If the result is inconsistent because something changed midway, it is read again.
  *
  * @throws ExpectedError when nothing at all could be read
  */
@@ -55,14 +55,14 @@ async function readOnce(world: World, clock: Clock, signal: AbortSignal | undefi
   const podAt = new Map<string, SeenPod>();
   const [machines, etcd, cluster, balancing, topics] = await Promise.all([
     readMachines(world, attempt, signal),
-    // Without the rest of the platform, which may be what can't be read.
+    // Independent of the rest of the platform, which may be the part that can't be read.
     environment.etcd ? attempt('etcd', async () => takeInventory({ ...world, environment: { ...environment, aws: undefined, kubernetes: undefined, machines: undefined, reach: undefined } }, { kubernetes: false }, signal), undefined) : undefined,
     environment.kubernetes ? readKubernetes(world, attempt, environment.aws || environment.events ? podAt : undefined, signal) : undefined,
     readBalancing(world, attempt, signal),
     readTopics(world, attempt),
   ]);
-  if (read === 0 && failures.length > 0) throw new ExpectedError(`nothing of ${environment.name} could be read: ${messageOf(failures[0])}`, failures[0]!.exitCode, { cause: failures[0] });
-  if (read === 0 && machines.machines.length === 0) throw new ExpectedError(`environment ${environment.name} names nothing to look at; give it a part aws, etcd or kubernetes`, exitCodes.badInput);
+  if (read === 0 && failures.length > 0) throw new ExpectedError(`nothing in ${environment.name} could be read: ${messageOf(failures[0])}`, failures[0]!.exitCode, { cause: failures[0] });
+  if (read === 0 && machines.machines.length === 0) throw new ExpectedError(`environment ${environment.name} has nothing to read; add an aws, etcd or kubernetes section`, exitCodes.badInput);
   const members = etcd?.etcd && withInstances(etcd.etcd.members, machines.instances).map((member) => ({
     id: member.id, name: member.name, learner: member.learner, healthy: isHealthy(member, etcd),
     ...(member.silence === undefined ? {} : { silence: member.silence }),
@@ -73,7 +73,7 @@ async function readOnce(world: World, clock: Clock, signal: AbortSignal | undefi
   const { instances, ...ofMachines } = machines;
   const nodes = withMachines(cluster?.nodes ?? [], instances);
   const find = finderIn({ nodes, pods: cluster?.pods ?? [], instances, podAt });
-  // Last: who sees certificates alone has read nothing of the platform.
+  // Last, because certificates alone don't count as having read the platform.
   const certificates = await readCertificates(world, clock, attempt, signal);
   return { ...emptySnapshot, environment: environment.name, seenAt, unread, ...ofMachines, ...(members ? { etcd: { members } } : {}), ...cluster, nodes, targetGroups: placed(balancing, find), ...withBrokers(topics, find), certificates };
 }
@@ -89,10 +89,10 @@ function placeOf(hosts: readonly string[], name: string, nodes: readonly SeenNod
   return nodes.find((node) => isThere({ address: node.address }))?.name ?? hosts[0] ?? name;
 }
 
-/** What names something that was not there, though both were read; undefined where all fits. */
+/** Describes a reference to something missing from the snapshot, although both parts were read; undefined if it is consistent. */
 function whatDoesNotFit({ nodes, pods, unread }: Snapshot): string | undefined {
   if (unread.nodes !== undefined) return undefined;
   const names = new Set(nodes.map(({ name }) => name));
   const lost = pods.find(({ node }) => node !== undefined && !names.has(node));
-  return lost && `they changed while they were read: pod ${lost.namespace}/${lost.name} is on node ${lost.node}, which was not there`;
+  return lost && `they changed while being read: pod ${lost.namespace}/${lost.name} is on node ${lost.node}, which was not listed`;
 }

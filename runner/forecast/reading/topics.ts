@@ -3,7 +3,7 @@ import type { Snapshot } from '../snapshot.ts';
 import type { Attempt } from './cluster.ts';
 import type { Finder } from './whereabouts.ts';
 
-/** Reads who keeps the topics that drills may use; all, where the environment names none. */
+/** Reads which brokers hold the topics that drills may use; all topics if the environment lists none. */
 export async function readTopics(world: World, attempt: Attempt): Promise<KeptTopics> {
   const { events } = world.environment;
   const none: KeptTopics = { topics: [], brokers: [] };
@@ -17,7 +17,7 @@ export function withBrokers({ topics, brokers }: KeptTopics, find: Finder): Requ
     topics: topics.map(({ inSync, ...topic }) => ({ ...topic, inSync: inSync.map((names) => [...names]) })),
     brokers: brokers.map(({ name, hosts, rack }) => {
       const found = find(hosts);
-      // A proxy in front of several brokers, or a tunnel: they may be on any machines behind it.
+      // With a proxy or tunnel in front of several brokers, they may be on any machines behind it.
       const on = found?.on ?? (sharing.get(hosts[0] ?? '')!.length > 1 ? undefined : hosts[0]);
       return { name, ...(on === undefined ? {} : { on }), ...(rack === undefined ? {} : { zone: rack }), ...(found?.pod ? { pod: `${found.pod.namespace}/${found.pod.name}` } : {}) };
     }),

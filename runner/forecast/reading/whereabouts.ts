@@ -2,18 +2,18 @@ import type { Instance } from '../../core/index.ts';
 import { isAmong } from '../../platform/index.ts';
 import type { SeenNode, SeenPod, Snapshot } from '../snapshot.ts';
 
-/** Where something runs: the id of a machine or the name of a node, and the pod, where it is one. */
+/** Where something runs: a machine id or node name, and the pod if it is one. */
 export interface Whereabouts {
   readonly on: string;
   readonly pod?: SeenPod;
 }
 
-/** Finds what others know by names and addresses alone. */
+/** Locates something that is only known by names and addresses. */
 export type Finder = (hosts: readonly string[]) => Whereabouts | undefined;
 
 interface Known extends Pick<Snapshot, 'nodes' | 'pods'> {
   readonly instances: readonly Instance[];
-  /** By their addresses. */
+  /** By address. */
   readonly podAt: ReadonlyMap<string, SeenPod>;
 }
 
@@ -34,7 +34,7 @@ export function finderIn({ nodes, pods, instances, podAt }: Known): Finder {
   };
 }
 
-/** Nodes with the machines that they are, also where the cluster doesn't name these: by their addresses, or by a name that no other machine has. */
+/** Adds each node's machine. If the cluster doesn't name it, it is matched by address or by a unique name. */
 export function withMachines(nodes: readonly SeenNode[], instances: readonly Instance[]): SeenNode[] {
   const byAddress = new Map(instances.flatMap(({ id, address, addresses = [] }) => [address, ...addresses].map((one) => [one, id] as const)));
   const byName = Map.groupBy(instances, ({ name }) => name);
@@ -45,7 +45,7 @@ export function withMachines(nodes: readonly SeenNode[], instances: readonly Ins
   });
 }
 
-/** `nats-0`, or `nats-0.nats.events.svc`, which names its namespace. Undefined where several pods are called so. */
+/** `nats-0`, or `nats-0.nats.events.svc`, which includes its namespace. Undefined if several pods have that name. */
 function podCalled(host: string, byName: ReadonlyMap<string, readonly SeenPod[]>): SeenPod | undefined {
   const [name = '', ...others] = host.split('.');
   const called = (byName.get(name) ?? []).filter(({ namespace }) => others.length === 0 || others.includes(namespace));

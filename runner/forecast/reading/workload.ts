@@ -5,7 +5,7 @@ import type { Snapshot } from '../snapshot.ts';
 type SeenWorkload = Snapshot['workloads'][number];
 type Raw = V1Deployment | V1StatefulSet | V1ReplicaSet | V1DaemonSet;
 
-/** A workload, by what its pods are made from. */
+/** A workload, as described by its pod template. */
 export function workloadOf(kind: string, { metadata, spec, status }: Raw): SeenWorkload {
   const wants = status && 'desiredNumberScheduled' in status ? status.desiredNumberScheduled : ((spec as V1Deployment['spec'])?.replicas ?? (kind === 'daemonset' ? 0 : 1));
   const strategy = kind === 'daemonset' ? (spec as V1DaemonSet['spec'])?.updateStrategy?.rollingUpdate?.maxUnavailable : undefined;
@@ -28,7 +28,7 @@ function traitsOf(spec: V1PodSpec | undefined): Pick<SeenWorkload, 'checked' | '
   };
 }
 
-/** Ports for those who run a daemon, by their usual names. */
+/** The usual names of admin and monitoring ports. */
 const forOperators = /admin|metric|prom|health|stat|debug/i;
 
 /** Where a daemon listens. */
@@ -39,10 +39,10 @@ function portsOf(spec: V1PodSpec | undefined): Pick<SeenWorkload, 'hostPorts' | 
   return { hostPorts, ...(ports.some(({ hostPort, name = '' }) => hostPort === undefined && !forOperators.test(name)) ? { bringsIn: true } : {}) };
 }
 
-/** Where the address of a pod's own node comes from. */
+/** The fields that give a pod the address of its node. */
 const ofNode = new Set(['status.hostIP', 'spec.nodeName']);
 
-/** How pods send through something on their node: `http_proxy=$(NODE_IP):4140`, the usual port wherever it is named, or unseen. */
+/** How pods send through a proxy on their node: `http_proxy=$(NODE_IP):4140`, the usual port in any other setting, or a transparent redirect. */
 function sendingOf(spec: V1PodSpec | undefined): Pick<SeenWorkload, 'proxyPort' | 'redirected'> {
   const containers = spec?.containers ?? [];
   const proxyPort = containers.flatMap(({ env = [], args = [], command = [] }) => {

@@ -9,28 +9,28 @@ const nowMs = 7 * dayMs;
 
 const kinds: Readonly<Record<Certificate['of'], { readonly name: string; readonly leads: string; readonly fix: string }>> = {
   'api-server': {
-    name: 'the certificate of the API server',
-    leads: 'Nobody trusts the API server any more, neither kubelets nor people: what runs goes on, and nothing is replaced.',
+    name: 'the API server certificate',
+    leads: 'Kubelets and users stop trusting the API server: running pods keep running, but nothing is replaced.',
     fix: 'Renew it (kubeadm certs renew apiserver), and restart the API servers.',
   },
   kubeconfig: {
     name: 'the client certificate in the kubeconfig',
-    leads: 'Whoever uses this kubeconfig is refused, firedrill as well: then it can undo nothing.',
-    fix: 'Renew it (kubeadm certs renew admin.conf), or log in by a plugin that does.',
+    leads: 'Everyone who uses this kubeconfig is refused, including firedrill, which then cannot undo anything.',
+    fix: 'Renew it (kubeadm certs renew admin.conf), or log in with a plugin that renews it.',
   },
   etcd: {
     name: 'the certificate of an etcd member',
-    leads: 'Clients and the API server do not trust such a member any more; where that goes for all, nothing can be written.',
-    fix: 'Renew them one member after another (kubeadm certs renew etcd-server), and restart each.',
+    leads: 'Clients and the API server stop trusting that member; if this affects all members, nothing can be written.',
+    fix: 'Renew them one member at a time (kubeadm certs renew etcd-server), and restart each.',
   },
   'etcd-client': {
     name: 'the client certificate for etcd (etcd.tls.cert)',
-    leads: 'etcd refuses whoever shows it: drills of etcd can neither watch nor undo.',
+    leads: 'etcd refuses clients that present it: etcd drills can neither watch nor undo.',
     fix: 'Renew it.',
   },
 };
 
-/** Certificates that expire within a month, or have. */
+/** Certificates that have expired, or will within a month. */
 export function certificatesThatExpire({ snapshot: { certificates = [], seenAt } }: Seen): Finding[] {
   const seenMs = Date.parse(seenAt);
   const leftOf = ({ until }: Certificate): number => Date.parse(until) - seenMs;
@@ -44,13 +44,13 @@ export function certificatesThatExpire({ snapshot: { certificates = [], seenAt }
       says: `${name} ${leftMs < 0 ? 'has expired' : days === 0 ? 'expires within a day' : `expires in ${days} ${days === 1 ? 'day' : 'days'}`}`,
       evidence: ending.map(({ at, until }) => ({ object: `${of === 'api-server' ? 'API server' : of === 'kubeconfig' ? 'client of' : 'etcd at'} ${at}`, field: 'certificate notAfter', value: until })),
       leads, fix,
-      // Its clock is set to when they will have expired.
+      // The drill sets the clock to after they expire.
       ...(of === 'etcd' && leftMs >= 0 ? { proof: { drill: 'etcd-clock-skew', set: { ahead: `${days + 1}d` } } } : {}),
     };
   });
 }
 
-/** One that was made for a few weeks only is renewed by something: it is late where less than a third of its time is left. */
+/** A short-lived certificate is renewed automatically, so it is only overdue when less than a third of its lifetime is left. */
 function severityOf({ from, until }: Certificate, leftMs: number): Severity {
   if (leftMs > (Date.parse(until) - Date.parse(from)) / 3) return 'low';
   return leftMs < nowMs ? 'high' : 'medium';

@@ -1,13 +1,13 @@
 import type { Cell } from '../effect.ts';
 import type { ServiceForecast } from '../forecast.ts';
 
-/** How little takes a service down. */
+/** The smallest failure that takes a service down. */
 export type Fall =
   | { readonly kind: 'down' }
   /** One machine, or else one zone. */
   | { readonly kind: 'one-machine' | 'one-zone'; readonly name: string; readonly cell: Cell };
 
-/** The least that takes a service down: that it is down already, one machine, or each zone that does. None where it takes more. */
+/** The smallest failure that takes a service down: it is already down, one machine, or each zone that does. Empty if it takes more. */
 export function fallsOf({ works, needs, worst, zones, unknown }: ServiceForecast): Fall[] {
   if (unknown !== undefined) return [];
   if (works < needs || !worst) return [{ kind: 'down' }];

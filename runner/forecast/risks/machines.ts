@@ -2,7 +2,7 @@ import { hasShellCode, quoted } from '../../../scenarios/shell.ts';
 import { whyNoLaunch } from '../effect.ts';
 import type { Evidence, Finding, Seen } from '../risk.ts';
 
-/** Groups that would not bring a new machine. */
+/** Groups that would not launch a replacement. */
 export function groupsThatCannotReplace({ snapshot: { groups, etcd } }: Seen): Finding[] {
   const members = new Set(etcd?.members.map(({ on }) => on));
   return groups.flatMap((group): Finding[] => {
@@ -15,14 +15,14 @@ export function groupsThatCannotReplace({ snapshot: { groups, etcd } }: Seen): F
       id: `group-no-launch ${name}`, kind: 'group-no-launch', severity: hasMember ? 'high' : 'medium', takesDown: false,
       says: `group ${name} would not replace a lost machine`,
       evidence: [lostTemplate === undefined ? { object: `Auto Scaling Group ${name}`, field: 'SuspendedProcesses', value: suspended.join(', ') } : { object: `Auto Scaling Group ${name}`, field: 'LaunchTemplate', value: `${lostTemplate}, which is gone` }],
-      leads: hasMember ? 'An etcd member on it stays down until somebody helps.' : 'What ran on it has to fit on the others, for as long as nobody notices.',
-      // To lose a machine that nobody replaces would prove it, and leave the platform without: the drill is for afterwards.
-      fix: `${lostTemplate === undefined ? resume : 'Give the group a launch template that exists'}; then show that it works: firedrill run ${hasMember ? 'etcd-member-loss' : 'node-loss'}`,
+      leads: hasMember ? 'An etcd member on it stays down until someone steps in.' : 'Whatever ran on it has to fit on the other machines until someone notices.',
+      // Killing a machine that nothing replaces would prove it, but leave the platform short, so the drill is for after the fix.
+      fix: `${lostTemplate === undefined ? resume : 'Give the group a launch template that exists'}; then check that it works: firedrill run ${hasMember ? 'etcd-member-loss' : 'node-loss'}`,
     }];
   });
 }
 
-/** Data that go with the machine of an etcd member. */
+/** Data that is deleted with the machine of an etcd member. */
 export function disksThatDie({ snapshot: { machines, etcd } }: Seen): Finding[] {
   const memberOn = new Map(etcd?.members.map(({ on, name }) => [on, name]));
   return machines.flatMap(({ id, name, diesWithIt }): Finding[] => {
@@ -30,15 +30,15 @@ export function disksThatDie({ snapshot: { machines, etcd } }: Seen): Finding[] 
     if (member === undefined || diesWithIt.length === 0) return [];
     return [{
       id: `etcd-disk-dies ${name}`, kind: 'etcd-disk-dies', severity: 'high', takesDown: false,
-      says: `the data of etcd member ${member} are deleted with its machine`,
+      says: `the data of etcd member ${member} is deleted with its machine`,
       evidence: diesWithIt.map((disk) => ({ object: `instance ${id}`, field: `BlockDeviceMappings ${disk} DeleteOnTermination`, value: 'true' })),
-      leads: 'Its replacement starts empty, and does not join by itself. Where that goes for a majority, the data of the cluster are gone.',
+      leads: 'Its replacement starts empty and does not rejoin by itself. If that happens to a majority, the data of the cluster is lost.',
       fix: `aws ec2 modify-instance-attribute --instance-id ${quoted(id)} --block-device-mappings with DeleteOnTermination=false`,
     }];
   });
 }
 
-/** Groups that would find no address for a new machine: in place of one that is lost, or of all in a zone that is. */
+/** Groups that would have no free address to replace one lost machine, or all machines of a lost zone. */
 export function subnetsWithoutAddresses({ snapshot: { groups, subnets = [], machines, nodes } }: Seen): Finding[] {
   const ofNodes = new Set(nodes.flatMap(({ machine }) => machine ?? []));
   const zoneOf = new Map(machines.map(({ id, zone }) => [id, zone]));
@@ -55,10 +55,10 @@ export function subnetsWithoutAddresses({ snapshot: { groups, subnets = [], mach
     const zone = short[0]?.zone ?? full[0]!.zone;
     return [{
       id: `subnet-full ${name}`, kind: 'subnet-full', severity: 'medium', takesDown: false, part: 'subnets',
-      says: `group ${name} finds ${short.length > 0 ? `too few free addresses when ${zone} is lost` : `no free address in ${zone}`}`,
+      says: `group ${name} has ${short.length > 0 ? `too few free addresses if ${zone} is lost` : `no free address in ${zone}`}`,
       evidence: [...full.map(({ id, zone: at }) => ({ object: `subnet ${id} in ${at}`, field: 'AvailableIpAddressCount', value: '0' })), ...short.map(({ seen }) => seen)],
-      leads: short.length > 0 ? `When ${short.map((one) => one.zone).join(' or ')} is lost, not all of its machines are replaced elsewhere.` : 'A lost machine is replaced there only once its own address is free again.',
-      fix: 'Give the group a larger subnet in each zone, or free addresses that nobody uses.',
+      leads: short.length > 0 ? `If ${short.map((one) => one.zone).join(' or ')} is lost, not all of its machines are replaced elsewhere.` : 'A lost machine can only be replaced there once its own address is released.',
+      fix: 'Give the group a larger subnet in each zone, or release unused addresses.',
       ...(members.some((id) => ofNodes.has(id)) ? { proof: { drill: 'zone-power-loss-workers', set: { zone } } } : {}),
     }];
   });
@@ -70,6 +70,6 @@ export function groupsThatCannotGrow({ snapshot: { groups, nodes } }: Seen): Fin
     id: `group-at-maximum ${name}`, kind: 'group-at-maximum', severity: 'low', takesDown: false,
     says: `group ${name} has reached its maximum of ${max}`,
     evidence: [{ object: `Auto Scaling Group ${name}`, field: 'MaxSize', value: String(max) }],
-    leads: 'It brings no further machine when pods wait for room.', fix: 'Raise the maximum.',
+    leads: 'It cannot add a machine when pods are Pending.', fix: 'Raise the maximum.',
   }));
 }

@@ -16,16 +16,16 @@ export function targetGroupsThatFall({ snapshot, outlook, forecasts }: Seen): Fi
       if (fall.kind === 'down') {
         return {
           ...base, id: `down ${id}`, kind: 'down', says: `${name} is down: none of its ${wants} targets is healthy`, evidence: [healthy],
-          leads: `${inFront(group, 'L')} may send requests to all of them, healthy or not.`, fix: 'aws elbv2 describe-target-health tells why.',
+          leads: `${inFront(group, 'L')} may send requests to all of them, healthy or not.`, fix: 'aws elbv2 describe-target-health shows why.',
         };
       }
       const isMachine = fall.kind === 'one-machine';
       const zone = isMachine ? outlook.places.all.find((place) => place.name === fall.name)?.zone : fall.name;
       return {
-        ...base, id: `${fall.kind} ${id}`, kind: fall.kind, says: `${name} is down when ${fall.name} is`,
+        ...base, id: `${fall.kind} ${id}`, kind: fall.kind, says: `${name} goes down if ${fall.name} is lost`,
         evidence: [healthy, { object: name, field: `${isMachine ? 'machine' : 'zone'} of all healthy targets`, value: fall.name }],
-        leads: `${inFront(group, 'L')} has nobody to send requests to. ${afterwards(fall.cell)}`,
-        fix: wants === 1 ? 'Register two targets or more, on machines in different zones.' : `Register targets ${isMachine ? 'on several machines, in' : 'in'} different zones.`,
+        leads: `${inFront(group, 'L')} has no target to send requests to. ${afterwards(fall.cell)}`,
+        fix: wants === 1 ? 'Register at least two targets, on machines in different zones.' : `Register targets ${isMachine ? 'on several machines, in' : 'in'} different zones.`,
         ...shownBy(service, zone, snapshot),
       };
     });
@@ -33,8 +33,8 @@ export function targetGroupsThatFall({ snapshot, outlook, forecasts }: Seen): Fi
 }
 
 /**
- * Load balancers that send to no other zone, with one machine behind their addresses in a zone, or none. Where the last target of a zone
- * goes, AWS takes its addresses out of DNS, for all target groups.
+ * Load balancers without cross-zone balancing that have at most one machine in some zone. When a zone loses its last target, AWS removes its
+ * addresses from DNS, for all target groups.
  */
 export function zonesWithFewTargets({ snapshot, forecasts }: Seen): Finding[] {
   return forecasts.flatMap(({ service, forecast }): Finding[] => {
@@ -47,9 +47,9 @@ export function zonesWithFewTargets({ snapshot, forecasts }: Seen): Finding[] {
     if (few.length === 0) return [];
     return [{
       id: `few-in-zone ${forecast.id}`, kind: 'few-in-zone', severity: 'medium', takesDown: false, part: 'balancers',
-      says: `${forecast.name} has one machine or none behind ${few.length === 1 ? 'a zone' : `each of ${few.length} zones`} of ${inFront(group, 'l')}`,
+      says: `${forecast.name} has at most one machine in ${few.length === 1 ? 'a zone' : `each of ${few.length} zones`} of ${inFront(group, 'l')}`,
       evidence: [{ object: forecast.name, field: 'load_balancing.cross_zone.enabled', value: 'false' }, ...few],
-      leads: 'Without a healthy target in a zone, the addresses there answer nobody until DNS leaves them out.', fix: 'Keep two machines or more in each zone, or turn cross-zone load balancing on.',
+      leads: 'Without a healthy target in a zone, the addresses there stop answering until DNS drops them.', fix: 'Keep at least two machines in each zone, or turn cross-zone load balancing on.',
     }];
   });
 }
@@ -58,12 +58,12 @@ function groupOf({ kind, id }: Service, { targetGroups = [] }: Snapshot): SeenTa
   return kind === 'targets' ? targetGroups.find(({ name }) => id === `target-group/${name}`) : undefined;
 }
 
-/** @param l as it begins: in the middle of a sentence, or at its start */
+/** @param l the first letter: lowercase within a sentence, uppercase at its start */
 function inFront({ balancers }: SeenTargetGroup, l: 'l' | 'L'): string {
-  return `${l}oad balancer ${balancers.join(', ') || 'whose name was not read'}`;
+  return `${l}oad balancer ${balancers.join(', ') || '(name unknown)'}`;
 }
 
-/** The drill that shows it. What it counts are addresses of a Service, so it settles nothing of a load balancer. */
+/** The drill that demonstrates it. It counts a Service's addresses, so it can't settle a claim about a load balancer. */
 function shownBy(service: Service, zone: string | undefined, snapshot: Snapshot): { proof?: Proof } {
   const { proof } = service.pod ? proofOf(service, zone, snapshot) : {};
   if (proof) return { proof: { drill: proof.drill, set: proof.set } };

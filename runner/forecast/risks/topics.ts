@@ -4,7 +4,7 @@ import type { SeenTopic } from '../snapshot.ts';
 import { fallsOf, type Fall } from './falls.ts';
 import { afterwards } from './workloads.ts';
 
-/** Topics to which nothing can be published after one failure, or now. */
+/** Topics that can't be published to now, or after one failure. */
 export function topicsThatFall({ snapshot: { topics = [], brokers = [] }, forecasts }: Seen): Finding[] {
   const byId = new Map(topics.map((topic) => [`${topic.kind}/${topic.name}`, topic]));
   const placeOf = new Map(brokers.map(({ name, on }) => [name, on]));
@@ -26,19 +26,19 @@ export function topicsThatFall({ snapshot: { topics = [], brokers = [] }, foreca
         return { ...base, id: `down ${id}`, kind: 'down', says, evidence, leads: 'Nothing can be published to it now.', fix: 'Bring its brokers back.' };
       }
       return {
-        ...base, id: `${fall.kind} ${id}`, kind: fall.kind, says: `${name} is down when ${fall.name} is`, evidence,
-        leads: `Nothing can be published to it then. ${afterwards(fall.cell)}`, fix: fixOf(topic), ...shownBy(topic, service, fall),
+        ...base, id: `${fall.kind} ${id}`, kind: fall.kind, says: `${name} goes down if ${fall.name} is lost`, evidence,
+        leads: `Nothing could be published to it. ${afterwards(fall.cell)}`, fix: fixOf(topic), ...shownBy(topic, service, fall),
       };
     });
   });
 }
 
 function fixOf({ kind, name, copies, needs }: SeenTopic): string {
-  if (copies >= 3 && needs < copies) return 'Put its brokers on nodes of different zones.';
+  if (copies >= 3 && needs < copies) return 'Put its brokers on nodes in different zones.';
   return kind === 'stream' ? `nats stream edit ${name} --replicas 3, with servers in different zones.` : 'Keep three copies with min.insync.replicas=2, on brokers in different zones.';
 }
 
-/** The drill that shows it, for a topic that can be published to by its name. */
+/** The drill that demonstrates it, for a topic that can be published to by name. */
 function shownBy({ subject }: SeenTopic, { pod }: Service, fall: Exclude<Fall, { readonly kind: 'down' }>): { proof?: Proof } {
   if (subject === undefined || !pod) return {};
   const set = { topic: subject, 'told-in': subject };

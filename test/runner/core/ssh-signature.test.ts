@@ -47,8 +47,8 @@ describe('signatures of SSH keys', () => {
   });
 
   it('are not made with a key that is missing or locked, and nobody is asked for its passphrase', async () => {
-    await assert.rejects(signWithSsh('', join(folder, 'nothing')), /nothing can be signed with the key .*nothing: .*No such file/);
-    await assert.rejects(signWithSsh('', join(folder, 'locked')), /nothing can be signed with the key .*locked: .*passphrase.*ssh-agent/);
+    await assert.rejects(signWithSsh('', join(folder, 'nothing')), /cannot sign with the key .*nothing: .*No such file/);
+    await assert.rejects(signWithSsh('', join(folder, 'locked')), /cannot sign with the key .*locked: .*passphrase.*ssh-agent/);
     await assert.rejects(checkSshSignature('', join(folder, 'ours.sig'), { signers: join(folder, 'nobody') }), /nobody can't be read/);
   });
 
@@ -59,7 +59,7 @@ describe('signatures of SSH keys', () => {
     process.env['SSH_AUTH_SOCK'] = join(folder, 'agent');
     try {
       renameSync(join(folder, 'other'), join(folder, 'elsewhere'));
-      await assert.rejects(signWithSsh('', join(folder, 'other.pub'), { deadlineMs: 500 }), /gave no answer within 0\.5 s.*ssh-agent answers/);
+      await assert.rejects(signWithSsh('', join(folder, 'other.pub'), { deadlineMs: 500 }), /did not answer within 500 ms.*ssh-agent answers/);
     } finally {
       if (before === undefined) delete process.env['SSH_AUTH_SOCK'];
       else process.env['SSH_AUTH_SOCK'] = before;

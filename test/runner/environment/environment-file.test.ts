@@ -177,7 +177,7 @@ describe('a value of an environment file that comes from elsewhere', () => {
     ['a variable that is not set', withEtcd('password: ${env:NOT_SET}'), /staging\.yaml:6:13 etcd\.password is \$\{env:NOT_SET\}, but the variable NOT_SET is not set; set it, or use another$/],
     ['a variable that every object has', withEtcd('password: ${env:constructor}'), /the variable constructor is not set/],
     ['an empty variable', withEtcd('password: ${env:EMPTY}'), /the variable EMPTY is empty$/],
-    ['a short secret', withEtcd('password: ${env:SHORT}'), /staging\.yaml:6:13 etcd\.password has fewer than 4 characters: so short a secret can't be kept out/],
+    ['a short secret', withEtcd('password: ${env:SHORT}'), /staging\.yaml:6:13 etcd\.password has fewer than 4 characters: such a short secret can't be kept out/],
     ['a short secret that is written out', withEtcd('password: abc'), /etcd\.password has fewer than 4 characters/],
     ['a secret that is one of our own words', withEtcd('password: ${env:WORD}'), /etcd\.password is one of firedrill's own words/],
     ['a secret that is a part of a name', withEtcd('password: stag'), /^[^:]*:1:7 name contains one of this file's secrets/],

@@ -91,6 +91,6 @@ describe('pod-kill', () => {
   it('needs an environment with Kubernetes', async () => {
     const inventory = { ...new FakeAws().inventory(), kubernetes: undefined };
     const plan = podKill.plan({ id: 'f', kind: 'pod-kill', select: {} }, { inventory, lastsMs: 60_000, rng: undefined!, world: undefined! });
-    await assert.rejects(plan, /the environment file names no Kubernetes; give it a kubernetes part/);
+    await assert.rejects(plan, /the environment file has no kubernetes section; add one/);
   });
 });

@@ -42,7 +42,7 @@ describe('the column for the loss of the control plane', () => {
       services.push({ namespace: 'kube-system', name: 'kube-dns', ready: 2, workloads: ['deployment/coredns'] });
     });
     assert.equal(payments(made).withoutApi!.state, 'unknown');
-    assert.match(payments(made).withoutApi!.why!, /names are not resolved/);
+    assert.match(payments(made).withoutApi!.why!, /names may not resolve/);
   });
 
   it('claims of no service that it comes back elsewhere after a failure that takes the majority too', () => {

@@ -32,7 +32,7 @@ describe('a forecast in CI', () => {
 
   it('tells what a change has made worse, and what better', () => {
     const there = compareForecasts(sound, weak);
-    assert.deepEqual(there.worse.map(({ says }) => says), ['with its worst machine lost it was weaker, and is down', 'with eu-west-1a lost it was weaker, and is down', 'three things had to fail to take it down, and now one thing']);
+    assert.deepEqual(there.worse.map(({ says }) => says), ['with its worst machine lost it was weaker, and is now down', 'with eu-west-1a lost it was weaker, and is now down', 'three things had to fail to take it down; now it takes one thing']);
     assert.deepEqual([there.newRisks.map((risk) => risk.id), exitCodeOf(weak, 'worse', there)], [[id], 1]);
     const back = compareForecasts(weak, sound);
     assert.deepEqual([back.worse, back.goneRisks.map((risk) => risk.id), exitCodeOf(sound, 'worse', back)], [[], [id], 0]);
@@ -70,6 +70,6 @@ describe('a claim of a forecast', () => {
 
   it('goes both ways: what should fall, and what should stand', () => {
     assert.deepEqual(mostImportant(weak.claims).map(({ expects }) => expects), ['broken']);
-    assert.deepEqual(mostImportant(sound.claims).map(({ expects, says }) => [expects, says]), [['held', 'bank/payments goes on without its pods in eu-west-1a']]);
+    assert.deepEqual(mostImportant(sound.claims).map(({ expects, says }) => [expects, says]), [['held', 'bank/payments survives losing its pods in eu-west-1a']]);
   });
 });

@@ -28,7 +28,7 @@ describe('the column for the mesh’s daemon of a node', () => {
     assert.deepEqual(cellOf(made, 'api'), { state: 'weaker', left: 1, on: 'node-2' });
     const { why, ...reports } = cellOf(made, 'reports')!;
     assert.deepEqual(reports, { state: 'unknown', left: 0, on: 'node-3', cutOff: true });
-    assert.match(why!, /whether it answers without them is not known/);
+    assert.match(why!, /it is not known whether it works without them/);
     assert.equal(cellOf(made, 'alone')!.state, 'fine');
     assert.match(forecastText(made), /linkerd of a [^]*node lost [^]*shop\/reports .* cut off [^]*linkerd-kill-one-node --set namespace=shop --set daemon=daemonset\/linkerd/);
     assert.match(made.risks.find(({ kind }) => kind === 'node-daemon')!.says, /^2 workloads send through shop\/linkerd/);
@@ -63,6 +63,6 @@ describe('the column for the mesh’s daemon of a node', () => {
   it('says in a comparison who is cut off now', async () => {
     const before = await forecastWith(linkerd, { name: 'api', on: nodes, container: sends }, { name: 'reports', on: ['node-3'] });
     const after = await forecastWith(linkerd, { name: 'api', on: nodes, container: sends }, { name: 'reports', on: ['node-3'], container: sends });
-    assert.deepEqual(compareForecasts(before, after).worse, [{ service: 'shop/reports', says: "with the mesh's daemon of a node lost it was fine, and is cut off" }]);
+    assert.deepEqual(compareForecasts(before, after).worse, [{ service: 'shop/reports', says: "with the mesh daemon on one node lost it was fine, and is now cut off" }]);
   });
 });

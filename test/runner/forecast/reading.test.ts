@@ -51,7 +51,7 @@ describe('a forecast of what the Kubernetes API tells', () => {
   it('fails where nothing could be read', async () => {
     const cluster = new RawCluster(clock, []);
     cluster.api.down = new (await import('../../../runner/core/errors.ts')).ExpectedError('https://api cannot be reached', 4);
-    await assert.rejects(forecastOf(cluster), /nothing of staging could be read: https:\/\/api cannot be reached/);
+    await assert.rejects(forecastOf(cluster), /nothing in staging could be read: https:\/\/api cannot be reached/);
   });
 
   it('asks again where the API server gave no answer', async () => {

@@ -30,7 +30,7 @@ describe('the columns for a machine of each role', () => {
   it('call nothing fine of which it cannot be told', () => {
     const names = cellOf(forecast(platformWith(withLonelyNames)), payments, 'names');
     assert.deepEqual([names.state, names.things], ['unknown', [{ kind: 'node', name: 'node-5' }]]);
-    assert.match(names.why!, /names are not resolved/);
+    assert.match(names.why!, /names do not resolve/);
     const idle = forecast(platformWith(({ machines }) => machines.push({ id: 'db', name: 'db', zone: '', roles: ['database'], diesWithIt: [] })));
     assert.deepEqual([cellOf(idle, payments, 'database').state, cellOf(idle, 'etcd', 'database').state], ['unknown', 'unknown']);
     const unread = forecast(platformWith(({ machines }) => machines.splice(5, 3)));
@@ -60,7 +60,7 @@ describe('the columns for a machine of each role', () => {
       pods.splice(1);
       machines.find(({ id }) => id === 'i-w0')!.roles = ['etcd', 'worker'];
     }));
-    assert.deepEqual(compareForecasts(before, after).worse.map(({ says }) => says), ['with one machine of role etcd lost it was fine, and is down']);
+    assert.deepEqual(compareForecasts(before, after).worse.map(({ says }) => says), ['with one machine of role etcd lost it was fine, and is now down']);
   });
 
   it('know nodes by their addresses where the cluster does not name their machines', () => {

@@ -44,7 +44,7 @@ describe('whether a service that is down comes back on the nodes that are left',
           if (cell.state !== 'down') continue;
           const lost = (node: string): boolean => cell.things.some(({ kind: what, name }) => (what === 'zone' ? snapshot.nodes.find((one) => one.name === node)!.zone === name : node === name));
           const back = Array.from({ length: orders }, () => comesBack(snapshot, id.slice('shop/'.length), lost, shuffled));
-          const says = cell.back === 'elsewhere' ? 'elsewhere' : cell.why === 'others may take the room that is left' ? 'unknown' : 'not';
+          const says = cell.back === 'elsewhere' ? 'elsewhere' : cell.why === 'other pods may use up the remaining capacity' ? 'unknown' : 'not';
           seen[says] += 1;
           if (says === 'elsewhere') assert.ok(back.every(Boolean), `seed ${seed}, ${id}: it did not come back`);
           if (says === 'not') assert.ok(!back.some(Boolean), `seed ${seed}, ${id}: it came back`);

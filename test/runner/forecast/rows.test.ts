@@ -54,7 +54,7 @@ describe('the rows of target groups', () => {
     const targets = [a![0]!, b![0]!, b![1]!, c![0]!, c![1]!];
     const apart = await forecastOf(worldOf(balanced(targets)));
     assert.deepEqual(apart.risks.filter(({ kind }) => kind === 'few-in-zone').map(({ evidence }) => evidence.map(({ value }) => value)), [['false', '1']]);
-    assert.match(rowOf(await forecastOf(worldOf(balanced([a![0]!, b![0]!, c![0]!]))), 'target-group/web').worst!.why!, /nothing answers in eu-west-1a until DNS leaves it out/);
+    assert.match(rowOf(await forecastOf(worldOf(balanced([a![0]!, b![0]!, c![0]!]))), 'target-group/web').worst!.why!, /nothing answers in eu-west-1a until DNS drops that zone/);
     for (const across of [balanced(targets, { crossZone: 'true' }), balanced(targets, { type: 'app' })]) {
       const made = await forecastOf(worldOf(across));
       assert.deepEqual(made.risks.filter(({ kind }) => kind === 'few-in-zone'), []);
@@ -113,7 +113,7 @@ describe('the rows of target groups', () => {
     const row = rowOf(made, 'target-group/web');
     assert.deepEqual([row.at, states(row)], [['node-1', 'node-2'], ['weaker 1', 'weaker 1', 'weaker 1', 'fine 2']]);
     const strange = rowOf(made, 'target-group/strange');
-    assert.deepEqual([states(strange), strange.incomplete], [['unknown 1', 'weaker 1', 'weaker 1', 'fine 2'], 'which machines have the addresses of its targets is not known']);
+    assert.deepEqual([states(strange), strange.incomplete], [['unknown 1', 'weaker 1', 'weaker 1', 'fine 2'], 'it is not known which machines have the addresses of its targets']);
   });
 });
 

@@ -178,7 +178,7 @@ describe('a run that is verified', () => {
       await signEnd(folder, {}, (line) => said.push(line));
       assert.deepEqual([said, existsSync(join(folder, 'journal.7.sig'))], [[], false]);
       await signEnd(folder, { signingKey: join(keys, 'nothing') }, (line) => said.push(line));
-      assert.match(said.join(), /journal\.ndjson is not signed: nothing can be signed with the key/);
+      assert.match(said.join(), /journal\.ndjson is not signed: cannot sign with the key/);
     });
   });
 });

@@ -42,7 +42,7 @@ describe('plan', () => {
     const both = (select: object, more = {}) => plan([{ id: 'first', kind: 'instance-terminate', select: { names: ['peer-1'] } }, { id: 'second', kind: 'instance-terminate', select, ...more }]);
     await assert.rejects(both({ names: ['peer-1'] }), /fault second: select .* only matches what is already hit by fault first; each fault hits something else unless it has overlaps: true$/);
     assert.deepEqual((await both({ names: ['peer-1'] }, { overlaps: true })).faults.map(({ targets }) => targets[0]!.name), ['peer-1', 'peer-1']);
-    await assert.rejects(both({ names: ['nobody'] }), /matches no running instance of EC2; there are peer-1, /);
+    await assert.rejects(both({ names: ['nobody'] }), /matches no running EC2 instance; there are peer-1, /);
   });
 
   it('takes all of one zone, and one more from another', async () => {
@@ -114,7 +114,7 @@ describe('plan', () => {
     await assert.rejects(plan([{ id: 'none', kind: 'instance-terminate', select: { zone: 'eu-west-1z' } }]), {
       name: 'ExpectedError',
       exitCode: 2,
-      message: /fault none: select \{ zone: eu-west-1z \} matches no running instance/,
+      message: /fault none: select \{ zone: eu-west-1z \} matches no running EC2 instance/,
     });
   });
 

@@ -32,14 +32,14 @@ describe('a plan that finds nothing', () => {
   });
 
   it('says what to list where an etcd tells of its members, and nothing of their machines', async () => {
-    const found = /^fault f: etcd has \S+ at 10\.0\.0\.1, \S+ at 10\.0\.0\.2, \S+ at 10\.0\.0\.3, on no machine that is known/;
+    const found = /^fault f: etcd has \S+ at 10\.0\.0\.1, \S+ at 10\.0\.0\.2, \S+ at 10\.0\.0\.3, but not on any known machine/;
     const without = await refused(processPause, {}, plainHosts([]));
     assert.match(without, found);
-    assert.match(without, /known; list those that no API tells of in the environment file, under machines, by these addresses$/);
+    assert.match(without, /known machine; add machines that no API reports to the environment file, under machines, with these addresses$/);
     const astray = await refused(processPause, {}, plainHosts(['db-1']));
     assert.match(astray, found);
-    assert.match(astray, /known, and there is db-1; list /);
-    assert.match(await refused(networkCut, { select: { role: 'etcd' } }, plainHosts([])), /matches no machine; etcd has .* on no machine that is known; list /);
+    assert.match(astray, /known machine; there is db-1; add /);
+    assert.match(await refused(networkCut, { select: { role: 'etcd' } }, plainHosts([])), /matches no machine; etcd has .* but not on any known machine; add /);
   });
 
   it('names the pods of the namespace that it asks for', async () => {
@@ -49,6 +49,6 @@ describe('a plan that finds nothing', () => {
 
   it('says of a key that nothing has it', () => {
     assert.equal(whatIsThere({ role: 'etcd' }, [{ name: 'a', roles: [] }]), 'there is a (none has a role)');
-    assert.equal(whatIsThere({}, []), 'there is none at all');
+    assert.equal(whatIsThere({}, []), 'there are none at all');
   });
 });
