@@ -25,7 +25,7 @@ spec:
     - { name: tmp, emptyDir: {} }
   templates:
     - name: gate
-      # A drill that is ended undoes what it broke: it gets the time for it.
+      # A drill that is terminated undoes what it broke: give it time for that.
       podSpecPatch: '{"terminationGracePeriodSeconds": 600}'
       container:
         image: '{{workflow.parameters.image}}'

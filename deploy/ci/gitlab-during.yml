@@ -20,13 +20,13 @@
     FIREDRILL_OBJECTIVE: ''
     FIREDRILL_PROBE: ''
     FIREDRILL_NAME: ''
-    # A line of sh.
+    # An sh command line.
     FIREDRILL_COMMAND: ''
     # Where receipts are uploaded with the aws CLI, such as s3://drill-receipts: a bucket with Object Lock.
     FIREDRILL_RECEIPTS: ''
   script:
     - |
-      # Where the fetch fails, firedrill goes by what the checkout has of that branch, or refuses.
+      # If the fetch fails, firedrill uses the local copy of that branch, or refuses.
       [ "$FIREDRILL_ENV_FROM" = none ] || git fetch --quiet origin "+refs/heads/$FIREDRILL_ENV_FROM:refs/remotes/origin/$FIREDRILL_ENV_FROM" || :
       set -- --env "$FIREDRILL_ENV" --env-from "$FIREDRILL_ENV_FROM"
       [ -z "$FIREDRILL_OBJECTIVE" ] || set -- "$@" --objective "$FIREDRILL_OBJECTIVE"
@@ -51,7 +51,7 @@
     TERRAFORM_PLAN: change.tfplan
     FIREDRILL_COMMAND: terraform apply -auto-approve -input=false "$TERRAFORM_PLAN"
 
-# A sync returns before all is healthy.
+# A sync returns before everything is healthy.
 .firedrill-argocd-sync:
   extends: .firedrill-during
   variables:

@@ -29,11 +29,11 @@
     FIREDRILL_RECEIPTS: ''
   script:
     - |
-      # What a pull request has put into runs/ would be uploaded, and a link with all that it leads to.
+      # Files that a pull request committed to runs/ would be uploaded, and so would everything that a link there points to.
       { git ls-files -z -- runs 2> /dev/null || :; } | xargs -0 rm -f --
       set -- "$FIREDRILL_SUITE" --junit firedrill-junit.xml --yes
       if [ -n "$FIREDRILL_ENV" ]; then
-        # Where the fetch fails, firedrill goes by what the checkout has of that branch, or refuses.
+        # If the fetch fails, firedrill uses the local copy of that branch, or refuses.
         [ "$FIREDRILL_ENV_FROM" = none ] || git fetch --quiet origin "+refs/heads/$FIREDRILL_ENV_FROM:refs/remotes/origin/$FIREDRILL_ENV_FROM" || :
         set -- "$@" --env "$FIREDRILL_ENV" --env-from "$FIREDRILL_ENV_FROM"
       fi

@@ -1,6 +1,6 @@
 # Pin the image to the digest of the one that you have built: <registry>/firedrill:0.1.0@sha256:…
 #
-# A Tekton task: runs a suite of drills of a workspace, which holds the suite and the environment file. The image is that of
+# A Tekton task: runs a suite of drills from a workspace, which holds the suite and the environment file. The image is that of
 # deploy/Dockerfile, which has no shell: the last step reports the exit code.
 apiVersion: tekton.dev/v1
 kind: Task
@@ -17,7 +17,7 @@ spec:
     - { name: baseline, type: string, default: none }
     - { name: within, type: string, default: none }
   workspaces:
-    - { name: source, description: Where suite and environment file are; runs are kept there }
+    - { name: source, description: Where the suite and the environment file are; runs are kept there }
   results:
     - { name: exit-code, description: "The gate's exit code: the worst of all drills" }
   volumes:
@@ -26,7 +26,7 @@ spec:
     - name: gate
       image: $(params.image)
       workingDir: $(workspaces.source.path)
-      # The last step fails in its place.
+      # The last step fails instead.
       onError: continue
       command: [/usr/bin/tini, --, /nodejs/bin/node, /app/dist/cli/main.js]
       args:

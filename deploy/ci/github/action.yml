@@ -1,6 +1,6 @@
-# Pin <commit> below to the commits of firedrill that you have reviewed; the actions of others are pinned.
+# Pin <commit> below to the commits of firedrill that you have reviewed; third-party actions are already pinned.
 #
-# A GitHub Action: runs a suite of drills before a change, with a summary of the step, and annotations beside the SLOs that broke.
+# A GitHub Action: runs a suite of drills before a change, with a step summary, and annotations on the SLOs that broke.
 #
 #   - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
 #     with: { fetch-depth: 0 }        # for env-from, baseline: main, and changed
@@ -13,18 +13,18 @@ name: firedrill gate
 description: Runs a suite of drills, and fails when an SLO breaks or recovery became slower
 inputs:
   suite: { description: 'The suite, or the name of a drill', required: true }
-  env: { description: 'The environment file; a lab of its own when left out', default: '' }
+  env: { description: 'The environment file; a temporary lab is used by default', default: '' }
   env-from: { description: 'The protected branch that the environment file is read from; none for the file in the checkout', default: main }
   baseline: { description: 'What recovery is compared with: a file, a folder, or main', default: '' }
-  repeat: { description: "How often each drill is run, in place of what the suite says", default: '' }
-  shard: { description: 'Which part of how many: 2/4', default: '' }
+  repeat: { description: "How many times each drill is run, overriding the suite", default: '' }
+  shard: { description: 'Run one part of the drills, such as 2/4 for the second of four', default: '' }
   only: { description: 'Only drills with this tag', default: '' }
-  within: { description: 'The time for the whole: 90m', default: '' }
-  changed: { description: 'Only what this range of git calls for: origin/main...HEAD', default: '' }
-  junit: { description: 'The JUnit file that is written', default: firedrill-junit.xml }
-  artifact: { description: 'What the artifact with the runs is called; GitHub takes each name once. By default firedrill-runs, with the shard or the number of the job in a matrix', default: '' }
+  within: { description: 'The time limit for the whole gate, such as 90m', default: '' }
+  changed: { description: 'Only the drills for the files changed in this git range, such as origin/main...HEAD', default: '' }
+  junit: { description: 'The JUnit file to write', default: firedrill-junit.xml }
+  artifact: { description: 'The name of the artifact with the runs; GitHub needs it to be unique. By default firedrill-runs, with the shard or the number of the job in a matrix', default: '' }
   receipts: { description: 'Where receipts are uploaded with the aws CLI, such as s3://drill-receipts: a bucket with Object Lock', default: '' }
-  firedrill: { description: 'The command that firedrill is; a step before has installed it', default: firedrill }
+  firedrill: { description: 'The firedrill command, installed by an earlier step', default: firedrill }
 outputs:
   exit-code: { description: "The gate's exit code: the worst of all drills", value: '${{ steps.gate.outputs.exit-code }}' }
 runs:
@@ -50,15 +50,15 @@ runs:
         JOB_TOTAL: ${{ strategy.job-total }}
       run: |
         shard=$(printf %s "$SHARD" | sed 's|/|-of-|')
-        # A matrix of shards alone tells its jobs apart by them.
+        # In a matrix of shards only, the shard is enough to tell the jobs apart.
         job=''
         if [ "${JOB_TOTAL:-1}" -gt 1 ] && [ "$JOB_TOTAL" != "${SHARD#*/}" ]; then job=$JOB_INDEX; fi
         echo "artifact=${ARTIFACT:-firedrill-runs${shard:+-$shard}${job:+-$job}}" >> "$GITHUB_OUTPUT"
-        # What a pull request has put into runs/ would be uploaded, and a link with all that it leads to.
+        # Files that a pull request committed to runs/ would be uploaded, and so would everything that a link there points to.
         { git ls-files -z -- runs 2> /dev/null || :; } | xargs -0 rm -f --
         set -- "$SUITE" --junit "$JUNIT" --yes
         if [ -n "$ENVIRONMENT" ]; then
-          # Where the fetch fails, firedrill goes by what the checkout has of that branch, or refuses.
+          # If the fetch fails, firedrill uses the local copy of that branch, or refuses.
           [ "$ENV_FROM" = none ] || git fetch --quiet origin "+refs/heads/$ENV_FROM:refs/remotes/origin/$ENV_FROM" || :
           set -- "$@" --env "$ENVIRONMENT" --env-from "$ENV_FROM"
         fi

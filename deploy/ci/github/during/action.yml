@@ -1,6 +1,6 @@
-# Pin <commit> below to the commits of firedrill that you have reviewed; the actions of others are pinned.
+# Pin <commit> below to the commits of firedrill that you have reviewed; third-party actions are already pinned.
 #
-# A GitHub Action: runs a command that changes something, and tells what the platform went through meanwhile.
+# A GitHub Action: runs a command that changes something, and reports what the platform went through meanwhile.
 #
 #   - run: (cd "$(mktemp -d)" && npm install --global "$(npm pack --silent git+https://<where firedrill is>#<commit>)")
 #   - uses: <owner>/firedrill/deploy/ci/github/during@<commit>
@@ -9,22 +9,22 @@
 #       objective: 'longestOutage: 5s'
 #       command: terraform apply -auto-approve -input=false change.tfplan
 #
-# The command for a sync of Argo CD, which returns before all is healthy, and for an upgrade by Helm:
+# The commands for an Argo CD sync, which returns before everything is healthy, and for a Helm upgrade:
 #
 #       command: argocd app sync shop --timeout 600 && argocd app wait shop --health --timeout 600
 #       command: helm upgrade shop ./chart --install --wait --timeout 10m
 name: firedrill during
 description: Runs a command, and fails when it fails or when an SLO breaks meanwhile
 inputs:
-  command: { description: 'What changes something, as a line of sh', required: true }
+  command: { description: 'The sh command line that makes the change', required: true }
   env: { description: 'The environment file', required: true }
   env-from: { description: 'The protected branch that the environment file is read from; none for the file in the checkout', default: main }
-  objective: { description: 'What must hold for clients, such as longestOutage: 5s; one on each line', default: '' }
-  probe: { description: 'What to watch, such as http https://shop.example.com/health; one on each line. By default what suits the environment', default: '' }
-  name: { description: 'What such runs are called, to compare them; made from the command by default', default: '' }
-  artifact: { description: 'What the artifact with the run is called; GitHub takes each name once. By default firedrill-during, with the number of the job in a matrix', default: '' }
+  objective: { description: 'What must hold for clients, such as longestOutage: 5s; one per line', default: '' }
+  probe: { description: 'What to watch, such as http https://shop.example.com/health; one per line. By default what suits the environment', default: '' }
+  name: { description: 'The name of these runs, to compare them; derived from the command by default', default: '' }
+  artifact: { description: 'The name of the artifact with the run; GitHub needs it to be unique. By default firedrill-during, with the number of the job in a matrix', default: '' }
   receipts: { description: 'Where receipts are uploaded with the aws CLI, such as s3://drill-receipts: a bucket with Object Lock', default: '' }
-  firedrill: { description: 'The command that firedrill is; a step before has installed it', default: firedrill }
+  firedrill: { description: 'The firedrill command, installed by an earlier step', default: firedrill }
 outputs:
   exit-code: { description: '7 when the command failed and every SLO held', value: '${{ steps.during.outputs.exit-code }}' }
 runs:
@@ -48,7 +48,7 @@ runs:
         job=''
         if [ "${JOB_TOTAL:-1}" -gt 1 ]; then job=$JOB_INDEX; fi
         echo "artifact=${ARTIFACT:-firedrill-during${job:+-$job}}" >> "$GITHUB_OUTPUT"
-        # Where the fetch fails, firedrill goes by what the checkout has of that branch, or refuses.
+        # If the fetch fails, firedrill uses the local copy of that branch, or refuses.
         [ "$ENV_FROM" = none ] || git fetch --quiet origin "+refs/heads/$ENV_FROM:refs/remotes/origin/$ENV_FROM" || :
         set -f; IFS='
         '
