@@ -21,7 +21,7 @@ export function asTerraform(policies: readonly Policy[], environment: string | u
       return [
         `resource "aws_iam_policy" "firedrill${number.replace('-', '_')}" {`,
         `  name        = ${hcl(nameOf(environment) + number)}`,
-        `  description = "What firedrill needs to break things and restore them"`,
+        `  description = "What firedrill needs to break things and to undo it"`,
         `  policy = jsonencode(${hcl(policy, '  ')})`,
         '}\n',
       ].join('\n');
@@ -34,7 +34,7 @@ export function asCloudFormation(policies: readonly Policy[]): string {
   return stringify(
     {
       AWSTemplateFormatVersion: '2010-09-09',
-      Description: 'What firedrill needs to break things and restore them',
+      Description: 'What firedrill needs to break things and to undo it',
       Resources: Object.fromEntries(named.map(([name, PolicyDocument]) => [name, { Type: 'AWS::IAM::ManagedPolicy', Properties: { PolicyDocument } }])),
       Outputs: Object.fromEntries(named.map(([name]) => [`${name}Arn`, { Value: { Ref: name } }])),
     },

@@ -18,7 +18,7 @@ describe('an IAM policy as it is applied', () => {
       asTerraform([policy], 'my staging'),
       `resource "aws_iam_policy" "firedrill" {
   name        = "firedrill-my-staging"
-  description = "What firedrill needs to break things and restore them"
+  description = "What firedrill needs to break things and to undo it"
   policy = jsonencode({
     Version = "2012-10-17"
     Statement = [{
