@@ -1,5 +1,6 @@
 import type { Target } from '../../runner/core/plan.ts';
 import type { Entry, Outcome, RawObservation } from '../../runner/journal/journal.ts';
+import type { Ending } from '../../runner/journal/run-facts.ts';
 import { answers, drill, instance, JournalBuilder } from '../runner/journal-builder.ts';
 
 const fine = answers(-5_000, 10_000);
@@ -18,6 +19,12 @@ function cutOff(): JournalBuilder {
 function ended(journal: JournalBuilder, outcome?: Outcome, reason?: string, missing?: string[]): Entry[] {
   return journal.end(1_000, 10_000, outcome, reason, missing).entries;
 }
+
+function endedFor(journal: JournalBuilder, outcome: Outcome, because: Ending): Entry[] {
+  return ended(journal, outcome).map((entry) => (entry.type === 'run.ended' ? { ...entry, because } : entry));
+}
+
+const refused = { stream: 'writes', kind: 'etcd-write', value: 'bad', why: 'connection refused' } as const;
 
 function podKilled(): Entry[] {
   const probes = { served: { kind: 'http', every: '20ms', timeout: '1s' }, workload: { kind: 'workload-available', every: '20ms', timeout: '1s' } };
@@ -59,9 +66,13 @@ export const verdictJournals = {
   'inconclusive: others changed something': ended(cutOff().add(5_000, 'fault.undone', { fault: 'zone', verified: true, said: 'restored', notAsBefore: ['subnet-0b1c2d was deleted'] })),
   'inconclusive: a gap in the journal': ended(memberLost(fine)).filter(({ seq }) => seq !== 1),
   'inconclusive: the run was killed': cutOff().entries,
-  'inconclusive: no steady baseline': ended(new JournalBuilder(), 'no-baseline', 'probe writes kept failing: connection refused'),
+  'inconclusive: no steady baseline': endedFor(new JournalBuilder(), 'no-baseline', { code: 'no-baseline', forMs: 5_000, withinMs: 60_000, troubles: [refused] }),
   'inconclusive: undone by somebody else': ended(cutOff().add(5_000, 'fault.undone', { fault: 'zone', verified: true, said: 'restored' }), 'not-undone', 'fault zone: AWS did not answer'),
-  aborted: ended(memberLost(downFor(7_300)), 'aborted', 'probe writes was bad for 7 s'),
+  aborted: endedFor(memberLost(downFor(7_300)), 'aborted', { code: 'stop-condition', trouble: refused, badForMs: 7_000 }),
+  'a rolling fault that stopped early': endedFor(memberLost(fine), 'failed', {
+    code: 'halted', at: 'timeout', timeoutMs: 12_000, troubles: [{ stream: 'members', kind: 'etcd-members', value: 'bad', why: 'down: peer-3' }], absent: [{ code: 'group', name: 'peer-3', counts: 'machines', has: 0, of: 1 }],
+  }),
+  'a fault that could not be injected': endedFor(memberLost(fine), 'failed', { code: 'not-injected', fault: 'extra', why: 'the API did not answer' }),
   interrupted: ended(cutOff().add(5_000, 'fault.undone', { fault: 'zone', verified: true, said: 'restored' }), 'interrupted', 'Ctrl-C'),
   'not undone': ended(cutOff(), 'not-undone', 'fault zone: AWS did not answer'),
 } satisfies Record<string, readonly Entry[]>;
