@@ -1,13 +1,10 @@
-import { exitCodes, ExpectedError, messageOf, realClock } from '../../runner/core/index.ts';
+import { BadSetting, exitCodes, ExpectedError, messageOf, realClock } from '../../runner/core/index.ts';
 import { environmentSchema } from '../../runner/environment/index.ts';
 import { connect, deniedBy, type World } from '../../runner/platform/index.ts';
 import { howToGrant } from '../granting.ts';
 import { mask } from '../secrets.ts';
 import { version } from '../version.js';
 import type { Part } from './part.ts';
-
-/** Advice that only makes sense once an environment file exists. */
-const aboutTheFile = /(; )?(check|set|give) [\w.]+( (and|or) [\w.]+)* in the environment file(, or )?/;
 
 /**
  * Looks at a part of a platform, before there is a file that names it.
@@ -22,7 +19,7 @@ export async function lookAt<T>(says: Part['says'], what: string, look: (world: 
   try {
     return await look(world);
   } catch (thrown) {
-    const reason = messageOf(thrown).replace(aboutTheFile, (_all, before = '', _verb, _more, _and, after = '') => (after === ', or ' ? before : ''));
+    const reason = thrown instanceof BadSetting ? thrown.problem : messageOf(thrown);
     throw new ExpectedError([`${what} can't be read: ${reason}`, ...(await howToGrant(deniedBy(thrown), environment))].join('\n'), thrown instanceof ExpectedError ? thrown.exitCode : exitCodes.inconclusive, { cause: thrown });
   } finally {
     await world.close();

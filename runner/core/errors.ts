@@ -23,6 +23,17 @@ export class ExpectedError extends Error {
   }
 }
 
+/** A problem that a key of the environment file may cause. */
+export class BadSetting extends ExpectedError {
+  /** The message without the advice, for callers that have no such file yet. */
+  readonly problem: string;
+  /** @param advice such as `check etcd.endpoints` */
+  constructor(problem: string, advice: string, exitCode?: ExitCode, options?: ErrorOptions) {
+    super(`${problem}; ${advice} in the environment file`, exitCode, options);
+    this.problem = problem;
+  }
+}
+
 /** A drill's selection matches nothing: it may be written for another platform. */
 export class NothingSelected extends ExpectedError {}
 

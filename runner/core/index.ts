@@ -8,7 +8,7 @@ export type { Cluster, Labels, Namespace, Node, Pod, PodQuestion, WayToPods, Wor
 export { counterpartSchema, wellAgainSchema, type Counterpart, type WellAgain } from './counterpart.ts';
 export { count, percent } from './counts.ts';
 export { roughTime, time } from './durations.ts';
-export { exitCodes, ExpectedError, messageOf, NothingSelected, Refused, type ExitCode, type Grantor } from './errors.ts';
+export { BadSetting, exitCodes, ExpectedError, messageOf, NothingSelected, Refused, type ExitCode, type Grantor } from './errors.ts';
 export { mostSevere } from './exit-code-severity.ts';
 export { expectationSchema, type Expectation, type ExpectedTime } from './expectation.ts';
 export { fewAtOnce } from './few-at-once.ts';

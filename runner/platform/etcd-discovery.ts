@@ -1,4 +1,4 @@
-import { exitCodes, ExpectedError, messageOf, Refused, type EtcdMember, type EtcdState } from '../core/index.ts';
+import { BadSetting, exitCodes, ExpectedError, messageOf, Refused, type EtcdMember, type EtcdState } from '../core/index.ts';
 import { hostOf, portOf } from './clients/etcd-address.ts';
 import type { EtcdSelf } from './clients/etcd-data.ts';
 import { EtcdFailure, otherCluster } from './clients/etcd-failure.ts';
@@ -106,7 +106,7 @@ function standsApart(own: readonly EtcdListed[], listed: readonly EtcdListed[]):
 function refuseWithoutRoot(asked: readonly Asked[]): void {
   const denied = asked.find(({ silence }) => silence !== undefined && /permission denied/.test(silence));
   if (!denied) return;
-  throw new ExpectedError(`etcd at ${addressOf(denied.client)} gives its status only to users with the root role (${denied.silence}); check etcd.username in the environment file`);
+  throw new BadSetting(`etcd at ${addressOf(denied.client)} gives its status only to users with the root role (${denied.silence})`, 'check etcd.username');
 }
 
 async function askForLists(asked: readonly Asked[], timeoutMs: number): Promise<Told[]> {
@@ -119,9 +119,9 @@ async function askForLists(asked: readonly Asked[], timeoutMs: number): Promise<
   const hosts = asked.map(({ client }) => addressOf(client)).join(', ');
   // The user has to fix that, so it isn't retried.
   if (reasons.every((reason) => noCredentials.test(reason))) {
-    throw new ExpectedError(`etcd refuses our credentials at ${hosts} (${reasons.join('; ')}); check etcd.username and etcd.password in the environment file`);
+    throw new BadSetting(`etcd refuses our credentials at ${hosts} (${reasons.join('; ')})`, 'check etcd.username and etcd.password');
   }
-  throw new ExpectedError(`no etcd member answers at ${hosts} (${reasons.join('; ')}); check etcd.endpoints in the environment file`, exitCodes.inconclusive);
+  throw new BadSetting(`no etcd member answers at ${hosts} (${reasons.join('; ')})`, 'check etcd.endpoints', exitCodes.inconclusive);
 }
 
 function describe(member: EtcdListed, asked: readonly Asked[]): EtcdMember {

@@ -155,7 +155,7 @@ export class FakeKubernetesApi implements KubernetesApi {
 
 /** As the client says it when nobody answers. */
 export function refused(): KubernetesFailure {
-  return new KubernetesFailure("list pods: https://api can't be reached (ECONNREFUSED)", { status: 0, reason: '', exitCode: 4 });
+  return new KubernetesFailure("list pods: https://api can't be reached (ECONNREFUSED)", { status: 0, reason: '', exitCode: 4, cause: { code: 'ECONNREFUSED' } });
 }
 
 export interface PodSays {

@@ -1,5 +1,5 @@
 import { quoted } from '../../../scenarios/shell.ts';
-import { exitCodes, ExpectedError, messageOf, type Clock, type Mask } from '../../core/index.ts';
+import { BadSetting, exitCodes, ExpectedError, messageOf, type Clock, type Mask } from '../../core/index.ts';
 import { done, presentAct, type Change, type ChangedService } from '../changes.ts';
 import { requireWholeAnswer } from './aws-answer.ts';
 import { codeOf, denied, isLook, isThrottled, NotServed } from './aws-codes.ts';
@@ -187,7 +187,7 @@ export function explain(error: unknown, action: string, aws: AwsEnvironment): un
     if (/sso/i.test(message) && /expired|invalid|refresh/i.test(message)) return expected(`AWS credentials: the SSO login has expired; log in again: aws sso login${own}`);
     if (/multi-factor/i.test(message)) return expected(`AWS credentials: the profile needs an MFA code (mfa_serial), which cannot be entered here; get a session first: eval "$(aws configure export-credentials${own} --format env)", and leave aws.profile out`);
     const source = aws.profile === undefined ? 'the default chain' : `profile ${aws.profile}`;
-    return expected(`AWS credentials: none found in ${source}; set aws.profile or aws.credentials in the environment file, or log in (${message})`);
+    return new BadSetting(`AWS credentials: none found in ${source}; log in (${message})`, 'or set aws.profile or aws.credentials', undefined, { cause: error });
   }
   if (expiredCredentials.has(code)) return expected(`AWS credentials have expired (${code}): log in again`);
   if (rejectedCredentials.has(code)) return expected(`AWS does not accept the credentials (${code}: ${message})`);

@@ -2,7 +2,7 @@ import type { KubeConfig, User } from '@kubernetes/client-node';
 import { isIPv6 } from 'node:net';
 import { readWhole } from '../../../scenarios/read-file.ts';
 import { quoted } from '../../../scenarios/shell.ts';
-import { branchCopyAround, ExpectedError, messageOf, type Clock, type Mask } from '../../core/index.ts';
+import { BadSetting, branchCopyAround, ExpectedError, messageOf, type Clock, type Mask } from '../../core/index.ts';
 import { inCluster, type Environment } from '../../environment/index.ts';
 import { isLoopback } from './loopback.ts';
 import { readKubeconfig, type Entry } from './kubeconfig.ts';
@@ -84,7 +84,7 @@ export async function writtenLogin(kubeconfig: string, context: string): Promise
 async function chosen(kubeconfig: string, context: string, nowMs: number): Promise<{ cluster: Cluster; login: Login }> {
   const { clusters, users, contexts } = await readKubeconfig(kubeconfig);
   const named = contexts.get(context);
-  if (!named) throw new ExpectedError(`${kubeconfig} has no context ${context}; it has ${[...contexts.keys()].join(', ') || 'none'}: check kubernetes.context in the environment file`);
+  if (!named) throw new BadSetting(`${kubeconfig} has no context ${context}; it has ${[...contexts.keys()].join(', ') || 'none'}`, 'check kubernetes.context');
   const at = named.entry('context');
   const clusterName = at?.text('cluster');
   if (clusterName === undefined) throw named.wrong('context', 'names no cluster');

@@ -81,7 +81,9 @@ export function isConflict(error: unknown): boolean {
 export function inFewWords(error: unknown): string {
   if (!(error instanceof KubernetesFailure)) return messageOf(error);
   if (error.status > 0) return [error.status, error.reason].filter(Boolean).join(' ');
-  return /\bE[A-Z]{4,}\b|no answer/.exec(error.message)?.[0] ?? 'the connection broke';
+  if (error.cause instanceof DeadlineExceeded) return 'no answer';
+  const { code } = rootOf(error.cause) as { code?: unknown };
+  return typeof code === 'string' && /^E[A-Z]{4,}$/.test(code) ? code : 'the connection broke';
 }
 
 /**

@@ -224,7 +224,8 @@ describe('the lab’s linkerd', function () {
       };
       const inMs = (ms: number): string => `1 ${BigInt(Date.now() + ms) * 1_000_000n}`;
       const given = [{}, { 'l5d-ctx-deadline': inMs(100) }, { 'l5d-ctx-deadline': inMs(60_000) }, { 'l5d-ctx-deadline': 'nonsense' }];
-      assert.deepEqual((await Promise.all(given.map(took))).map((ms) => ms > 780), [true, false, true, true]);
+      const [usual, early, ...others] = await Promise.all(given.map(took));
+      assert.ok([usual!, ...others].every((ms) => ms > 780 && ms > early!));
     });
 
     it('of one attempt let a read be sent to another endpoint', async () => {

@@ -281,7 +281,7 @@ describe('the Kubernetes client', () => {
   });
 
   const wrong: [name: string, context: string, says: RegExp][] = [
-    ['a context that is not there', 'prod', /has no context prod; it has lab, other, nowhere: check kubernetes.context/],
+    ['a context that is not there', 'prod', /has no context prod; it has lab, other, nowhere; check kubernetes.context/],
     ['a context that leads nowhere', 'nowhere', /names cluster missing, which that file does not define/],
   ];
   for (const [name, context, says] of wrong) {
