@@ -24,8 +24,8 @@ const inconclusive = 4;
 const mostTries = 3;
 
 /**
- * A proxy lets one request at a time wait for an endpoint that hangs. Without retries that request fails, and beside a witness, which asks ten
- * times as often as the drill, it is nearly always the witness's.
+ * A proxy lets one request at a time wait for an endpoint that hangs. Without retries that request fails, and beside a witness, which asks more
+ * often than the drill, it is mostly the witness's.
  */
 const hiddenByWitness = 'mesh-no-retries';
 

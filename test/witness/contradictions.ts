@@ -6,6 +6,8 @@ export interface Question {
   readonly about: About;
   readonly at: readonly string[];
   readonly by?: string;
+  /** For what can't take ten questions a second. */
+  readonly everyMs?: number;
 }
 
 /** Which probes are wrong when they say that all is well while this is silent. */

@@ -6,6 +6,8 @@ import type { Question } from './contradictions.ts';
 /** Takes a write of whoever keeps something in etcd, who goes to the next member when one is silent. */
 export const etcdWrites = (endpoints: readonly string[]): Question => ({ about: { kinds: ['etcd-write'], is: { via: 'any' } }, at: endpoints.map((url) => url.replace('http:', 'etcd:')) });
 
+/** A request to the bank passes four processes. Ten a second through each node, on top of a drill's own, overload two cores. */
+const bankEveryMs = 400;
 const linkerdPort = 4140;
 const balanced = 'http://api.bank.eu-west-1.i.lab.example.com/accounts/acc_1';
 const inMesh = 'http://api-gateway/accounts/acc_1';
@@ -43,5 +45,5 @@ export async function customersOf(lab: string, drill: string): Promise<Question[
     if (kubernetes.specimen) ofBank.push({ about: { kinds: ['http'], is: { url: balanced, method: 'GET', via: 'direct' } }, at: [balanced] });
   }
   const { text } = await findDrill(drill);
-  return [etcdWrites(members.map(({ clientUrl }) => clientUrl)), ...ofEtcd, ...ofShop, ...ofBank].filter(({ about }) => about.kinds.some((kind) => text.includes(`kind: ${kind},`)));
+  return [etcdWrites(members.map(({ clientUrl }) => clientUrl)), ...ofEtcd, ...ofShop, ...ofBank.map((question) => ({ ...question, everyMs: bankEveryMs }))].filter(({ about }) => about.kinds.some((kind) => text.includes(`kind: ${kind},`)));
 }

@@ -13,22 +13,24 @@ import { connect, isIP } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { setTimeout as wait } from 'node:timers/promises';
 
-const everyMs = 100;
 const patienceMs = 8_000;
 /** A customer who has waited so long also asks the next one, and so on: with five asked, the half of nine that is there is among them. */
 const hedgeMs = 250;
 const mostAsked = 5;
-/** Its own clock ticks later than that only when it gets no processor. */
-const stillMs = 2.5 * everyMs;
 
 interface Question {
   readonly about: object;
   readonly at: readonly string[];
   readonly by?: string;
+  readonly everyMs?: number;
 }
 
 const [, , file = '', words = ''] = process.argv;
 const questions = JSON.parse(words) as Question[];
+/** All are asked at the pace of the slowest. */
+const everyMs = Math.max(100, ...questions.map((question) => question.everyMs ?? 0));
+/** Its own clock ticks later than that only when it gets no processor. */
+const stillMs = everyMs + 150;
 const now = (): number => performance.timeOrigin + performance.now();
 let lines = '';
 const write = (line: object): void => void (lines += `${JSON.stringify(line)}\n`);
