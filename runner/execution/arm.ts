@@ -9,21 +9,21 @@ export interface ArmInput {
   readonly run: { readonly id: string; readonly drill: string };
   /** The run's folder, absolute. */
   readonly folder: string;
-  /** What becomes the watchdog of a run when its folder is added; undefined: there is nothing for one to do, or nobody wants it. */
+  /** The watchdog's command, without the run's folder; undefined if no watchdog is needed or wanted. */
   readonly watchdog: readonly string[] | undefined;
   /** The names of the Kubernetes nodes that are to be hit. */
   readonly nodesHit: readonly string[];
   onEntry(entry: Entry): void;
-  /** A line for people. */
+  /** Prints a line for the user. */
   say(line: string): void;
 }
 
-/** A journal, and somebody who undoes from it what is left when this process is gone. */
+/** A journal, and a watchdog that uses it to undo what is left if this process dies. */
 export interface Armed {
   readonly journal: Journal;
   /** Aborted when the watchdog is gone and can't be replaced: the run has to end then. */
   readonly lost: AbortSignal;
-  /** Nothing is left to do. Not called, the watchdog takes this process for gone when it ends. */
+  /** Nothing is left to undo. If this isn't called, the watchdog treats the end of this process as a crash. */
   end(): Promise<void>;
   /** Something could not be undone: from now on that is up to the watchdog. */
   leave(): void;
@@ -32,7 +32,7 @@ export interface Armed {
 /**
  * Opens the journal of a run, and starts its watchdog: as a Job where the environment says so, else as a process beside this one.
  *
- * @throws ExpectedError when one of them can't be had: nothing may be broken then
+ * @throws ExpectedError if either fails: no fault may be injected then
  */
 export async function arm({ world, mask, run, folder, watchdog, nodesHit, onEntry, say }: ArmInput): Promise<Armed> {
   const job = world.environment.watchdog?.job;

@@ -4,12 +4,12 @@ import type { EntryBodies, RunNote } from '../journal/index.ts';
 import { podsAtRisk, workloadKey } from '../kinds/index.ts';
 import type { PodsClient, PodSays } from '../platform/index.ts';
 
-/** No pod is asked more often, and all of them together no more often than this; milliseconds. */
+/** Shortest intervals between requests, to one pod and to all of them together; milliseconds. */
 const everyMs = 1_000;
 const spacingMs = 20;
-/** One lost packet, or a moment without a processor, is no silence. */
+/** One lost packet, or a moment without CPU, doesn't count as silence. */
 const failuresToBelieve = 2;
-/** Workloads that the journal tells of, for each probe. */
+/** How many workloads the journal records per probe. */
 const mostTold = 50;
 
 export interface AskingInput {
@@ -18,7 +18,7 @@ export interface AskingInput {
   readonly nodes: readonly WatchedNode[];
   /** The node that firedrill's own pod is on. */
   readonly ownNode?: string | undefined;
-  /** What the drill means to hit; nothing where others work. */
+  /** What the drill plans to hit; empty if it only measures. */
   readonly planned: readonly Target[];
   /** A line for the journal. */
   note(fact: RunNote): void;
@@ -30,12 +30,12 @@ type Askable = Known & { readonly address: string; readonly question: PodQuestio
 
 interface Asked {
   pod: Askable;
-  /** The probes that mean it. */
+  /** The probes that select it. */
   readonly for: Set<string>;
   dueMs: number;
-  /** When it was asked what it answered last. */
+  /** When the last answered request was sent. */
   goodMs: number;
-  /** When it was asked what it has not answered since. */
+  /** When the first request that has gone unanswered since then was sent. */
   badMs: number;
   failures: number;
 }
@@ -56,7 +56,7 @@ export class PodAsker implements PodAnswers {
   /** Those that did not answer while all was well. */
   readonly #dropped = new Set<string>();
   readonly #probes: { readonly probe: string; pods(): readonly Known[] }[] = [];
-  /** By probe: the targets that it means, and the groups that the drill may take down. */
+  /** By probe: the targets it selects, and the groups that the drill may take down. */
   readonly #targets = new Map<string, { readonly groups: ReadonlySet<string>; now: readonly Askable[] }>();
   readonly #listeners = new Set<(moment: Moment & { readonly uid: string }) => void>();
   readonly #ends: (() => void)[] = [];
@@ -103,7 +103,7 @@ export class PodAsker implements PodAnswers {
     return this.#answers.get(uid);
   }
 
-  /** What it knows it knows, and when it asks it hears. */
+  /** Always up to date: its information comes from asking directly. */
   doubt(): undefined {
     return undefined;
   }
@@ -115,7 +115,7 @@ export class PodAsker implements PodAnswers {
     return () => void this.#listeners.delete(listener);
   }
 
-  /** All was well until now: whoever falls silent from here on is down. Tells, for each probe, who is asked and who can't be. */
+  /** Ends the baseline: a pod that stops answering from now on is down. Records, for each probe, which pods can be asked and which can't. */
   begin(): EntryBodies['asked'][] {
     this.#hasBegun = true;
     return this.#probes.map(({ probe, pods }) => {
@@ -227,7 +227,7 @@ export class PodAsker implements PodAnswers {
     if (this.#hasBegun && this.#ways.has(workloadKey(one.pod))) {
       const before = this.#answers.get(uid);
       this.#answers.set(uid, { askedMs, answers: false, isProof: true, isNear: false });
-      // That it is silent still is no news of how it fell silent.
+      // Continued silence adds nothing about how it began.
       return before?.answers === false ? this.#tell(uid, before.askedMs) : this.#tell(uid, one.goodMs, one.badMs);
     }
     this.#dropped.add(uid);
@@ -238,7 +238,7 @@ export class PodAsker implements PodAnswers {
     for (const listener of this.#listeners) listener({ uid, notYetMs, seenMs: this.#input.clock.now(), live: true, ...(sureMs === undefined ? {} : { sureMs }) });
   }
 
-  /** A pod's own node reaches it whatever any policy says; where the API server is, nobody tells. */
+  /** A pod's own node can reach it despite any policy; where the API server runs is unknown. */
   #isNear({ node, address: own }: Askable, way: WayToPods): boolean {
     const { nodes, ownNode } = this.#input;
     const its = nodes.find(({ name }) => name === node);

@@ -25,7 +25,7 @@ export interface RunningStream {
 interface Question {
   readonly startMs: number;
   readonly controller: AbortController;
-  /** What is known of it before its answer. */
+  /** What is known about it before the answer arrives. */
   told: Answer['detail'];
   /** False when the harness was late for the deadline, until the answer had its chance to be read. */
   overdue: boolean;
@@ -54,7 +54,7 @@ export function startStream(options: StreamOptions): RunningStream {
   const inFlight = new Set<Question>();
   /** Stretches in which the harness stalled, as far back as a question may be under way. */
   let stalledSpans: { readonly fromMs: number; readonly toMs: number }[] = [];
-  /** When this stream last had a look at the world, and the last time in which it had none though it should have. */
+  /** When this stream last ran, and the last period in which it should have but didn't. */
   let lookedMs = options.startAtMs;
   let unseen = { fromMs: -Infinity, toMs: -Infinity };
   let tick = 0;
@@ -132,7 +132,7 @@ export function startStream(options: StreamOptions): RunningStream {
     armDeadline(nowMs);
   }
 
-  /** How long, of a question's time, the harness stalled: one that does so most of the time asks no fair question. */
+  /** How long the harness stalled during a question: if it was most of the time, the question wasn't a fair one. */
   function stalledMs(startMs: number, deadlineMs: number): number {
     return stalledSpans.reduce((sum, { fromMs, toMs }) => sum + Math.max(0, Math.min(toMs, deadlineMs) - Math.max(fromMs, startMs)), 0);
   }

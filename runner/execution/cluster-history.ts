@@ -8,7 +8,7 @@ export interface ClusterHistoryInput {
   milestone(milestone: Milestone): void;
 }
 
-/** Pods, and nodes, whose life is told: whatever happens, the journal stays small. */
+/** How many pods and nodes are tracked at most, to keep the journal small. */
 const mostSubjects = 300;
 
 /** Characters of a reason: a scheduler's message has a part for each kind of node. */
@@ -23,17 +23,17 @@ interface Times {
 }
 
 /**
- * Turns what watches tell into changes of state. Told are the pods that a fault has hit, beginning with the state that they
+ * Turns watch events into state changes. Tracks the pods that a fault has hit, starting with the state that they
  * were in, and those that come up afterwards for the same workload, which may be their replacements; likewise nodes.
  */
 export class ClusterHistory {
   readonly #input: ClusterHistoryInput;
-  /** Names of the pods that are told of, by uid. */
+  /** Names of the tracked pods, by uid. */
   readonly #pods = new Map<string, string>();
   readonly #nodes = new Set<string>();
-  /** What was said last of each pod in each Service. */
+  /** The last recorded state of each pod in each Service. */
   readonly #endpoints = new Map<string, string>();
-  /** Of which pods it was told why they wait. */
+  /** The pods whose reason for waiting has been recorded. */
   readonly #waits = new Set<string>();
   #hits: readonly Target[] = [];
   #workloads = new Set<string>();
@@ -43,8 +43,8 @@ export class ClusterHistory {
   }
 
   /**
-   * Whether something has been hit since this was asked last; then {@link hitPods} and its likes have to be told what is
-   * there.
+   * Whether something has been hit since the last call; if so, {@link hitPods} and the like must be given the current
+   * objects.
    */
   hasNewHits(): boolean {
     const hit = this.#input.hit();
@@ -54,7 +54,7 @@ export class ClusterHistory {
     return true;
   }
 
-  /** Those of the pods that were hit are told of from here on, with the state that they are in. */
+  /** Starts tracking the pods that were hit, from their current state. */
   hitPods(pods: Iterable<WatchedPod>, seenMs: number): void {
     const hit = new Set(this.#hits.map(({ id }) => id));
     for (const pod of pods) {
@@ -121,7 +121,7 @@ export class ClusterHistory {
       if (uid === undefined || subject === undefined) continue;
       const state = now.get(uid) ? 'ready' : 'not ready';
       const key = `${slice.service} ${uid}`;
-      // An address that waits to become ready is no news.
+      // An address that isn't ready yet isn't worth recording.
       if (state === (this.#endpoints.get(key) ?? 'not ready')) continue;
       this.#endpoints.set(key, state);
       this.#tell('endpoint', subject, state, { uid, service: slice.service ?? '' }, times);
@@ -133,7 +133,7 @@ export class ClusterHistory {
     for (const state of states) this.#tell('pod', name, state, detail, times);
   }
 
-  /** Each reason once: a pod goes to and fro between failing to pull its image and waiting to try again. */
+  /** Each reason once: a pod alternates between failing to pull its image and waiting to retry. */
   #tellWaiting(pod: WatchedPod, times: Times): void {
     if (pod.waits === undefined) return;
     const reason = pod.waits.split(':')[0]!;

@@ -3,18 +3,18 @@ import type { Journal } from '../journal/index.ts';
 import type { Fault, ObserveContext, Sighting } from '../kinds/index.ts';
 import type { World } from '../platform/index.ts';
 
-/** How long the effect of a fault may take to be seen where its plan doesn't say, one look, and the pause between two. */
+/** The default time for a fault's effect to show, the timeout of one check, and the pause between checks. */
 const usualMs = 60_000;
 const lookDeadlineMs = 10_000;
-/** How long the platform may take to tell what it did, once the fault is undone. */
+/** How long the platform may take to report what it did, once the fault is undone. */
 const traceMs = 30_000;
-/** APIs that are asked throttle: the longer it takes, the less often it is looked. */
+/** APIs throttle, so checks become less frequent over time. */
 const lookAgainMs = { first: 250, last: 2_000, growth: 1.3 };
 /** The same once the effect was seen: others may end it. */
 const stillThereMs = { first: 1_000, last: 5_000, growth: 1.3 };
-/** What looks ended may be told of from the past: it has to look so again after this time. */
+/** A report that the effect has ended may be stale: it has to be confirmed after this time. */
 const confirmMs = 1_000;
-/** The last look, so long before the undo is due: there is time to confirm it. */
+/** The last check comes this long before the undo is due, which leaves time to confirm it. */
 const lastLookMs = 1_500;
 
 export interface EffectWatchInput {
@@ -33,27 +33,27 @@ export interface EffectWatchInput {
 
 /** A fault whose effect is looked for. */
 export interface EffectWatch {
-  /** False once it was seen on all that it was to hit, or won't be any more. */
+  /** False once the effect was seen on all targets, or can no longer be seen. */
   isLooking(): boolean;
-  /** It was seen on all that it was to hit. */
+  /** The effect was seen on all targets. */
   isSeen(): boolean;
   /** The fault is being undone: what leaves no trace on the platform can't be seen any more. */
   undo(): Promise<void>;
-  /** Looks no longer: what was not seen by now was not seen. */
+  /** Stops checking: any effect not seen by now counts as not seen. */
   stop(): Promise<void>;
 }
 
 /**
- * Looks from outside whether a fault took effect, until it has of all that it was to hit, and whether it stays in force, until it is undone.
+ * Checks from outside that a fault has taken effect on all its targets, and that it stays in force until it is undone.
  * Writes down what was seen and when.
  */
 export function watchEffect({ id: fault, fault: { observe, leavesTrace }, plan, untilMs: endMs = Infinity, world, clock, run, journal }: EffectWatchInput): EffectWatch {
   const stopping = new AbortController();
   const beganMs = clock.now();
-  /** What was not seen to be hit yet, by its id: what there was instead, and when that was. */
+  /** Targets without a visible effect yet, by id: what was seen instead, and when. */
   const waiting = new Map(plan.targets.map((target) => [target.id, { says: `nothing was seen of ${target.name}`, lastMs: beganMs }]));
   const seen = new Set<string>();
-  /** What was seen to be hit, and not to be over yet: when it last was in force, and when it first looked as if it were not. */
+  /** Targets on which the effect is still in force: when that was last seen, and when it first seemed to have ended. */
   const inForce = new Map<string, { lastMs: number; goneMs?: number }>();
 
   const take = ({ id, took, says, partly, mayMiss, exitCode }: Sighting, askedMs: number): void => {
@@ -121,7 +121,7 @@ export function watchEffect({ id: fault, fault: { observe, leavesTrace }, plan, 
         const sightings = await lookOnce(lookDeadlineMs);
         isUnsure = sightings.map((sighting) => check(sighting, askedMs)).includes(true);
       } catch {
-        // Who can't look knows nothing new: it was in force when it was last seen.
+        // A failed check adds nothing: the fault was in force when it was last seen.
         isUnsure = false;
       }
     }

@@ -11,7 +11,7 @@ export interface FollowInput extends ClusterHistoryInput {
   note(fact: RunNote): void;
 }
 
-/** How often it is looked whether something was hit, in milliseconds. */
+/** How often to check for new hits, in milliseconds. */
 const lookEveryMs = 100;
 /** A list by labels makes the API server read all pods of the namespace: for more workloads than this, one watch of them all is cheaper. */
 const mostWatchedApart = 4;
@@ -27,7 +27,7 @@ export async function followCluster(input: FollowInput): Promise<() => void> {
   const history = new ClusterHistory(input);
   const followed = new Set<string>();
   const ends: (() => void)[] = [];
-  /** Tell the history, of all that there is, what was hit. */
+  /** Pass the current objects to the history, which picks those that were hit. */
   const looks: ((seenMs: number) => void)[] = [];
   let ended = false;
 
@@ -71,7 +71,7 @@ export async function followCluster(input: FollowInput): Promise<() => void> {
   const lookForHits = (): void => {
     if (!history.hasNewHits()) return;
     for (const look of looks) look(clock.now());
-    // Those that were not planned so, as after another choice, are followed from here on at least.
+    // Targets that weren't in the plan, as after a new draw, are at least followed from here on.
     follow(input.hit()).catch((error: unknown) => note({ code: 'not-watched', what: 'cluster', why: messageOf(error) }));
   };
   let takeBack = (): void => {};
@@ -88,7 +88,7 @@ export async function followCluster(input: FollowInput): Promise<() => void> {
   };
 }
 
-/** What there was before a change that is about to be told. */
+/** The state before the change that is about to be recorded. */
 function* asBefore<T extends WatchedObject>(items: ReadonlyMap<string, T>, pending: Change<T> | undefined): Generator<T> {
   const uid = (pending?.after ?? pending?.before)?.uid;
   for (const item of items.values()) if (item.uid !== uid) yield item;

@@ -13,9 +13,9 @@ export interface FollowInput {
 }
 
 /**
- * Has the journal told what becomes of a fault that others carry out.
+ * Records the progress of a fault that an external tool carries out.
  *
- * @returns ends that; nothing is told any more once it resolves
+ * @returns a function that stops this; nothing more is recorded once it resolves
  */
 export function followFault({ fault, record, world, clock, note, lost }: FollowInput): () => Promise<void> {
   const over = new AbortController();

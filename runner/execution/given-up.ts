@@ -7,7 +7,7 @@ const jobs = { base: '/apis/batch/v1', name: 'jobs' };
 /**
  * The Jobs that have lost a pod and given up. Only their owners can know whether the work may be done again.
  *
- * @param note told where these credentials may not look
+ * @param note called where these credentials lack read access
  */
 export async function failedJobs(hit: readonly Target[], { pods }: Cluster, world: Pick<World, 'kubernetes'>, signal: AbortSignal, note: (fact: RunNote) => void): Promise<Absence[]> {
   const nodes = new Set(hit.flatMap(({ kind, node }) => (kind === 'instance' ? (node ?? []) : [])));

@@ -3,7 +3,7 @@ import { leasesOfNodes } from '../kinds/index.ts';
 
 /** Kubelets renew theirs when a quarter of its time is over. */
 const renewedAfter = 0.25;
-/** A renewal is late when it takes so many times as long as ever before. */
+/** A renewal is late when it takes this many times the longest so far. */
 const late = 1.3;
 
 interface Beat {
@@ -41,7 +41,7 @@ export async function followHeartbeats(cluster: ClusterWatch, clock: Clock): Pro
     takeBack();
     const nowMs = clock.now();
     for (const beat of beats.values()) {
-      // While nothing is heard of any, it is the API that is silent.
+      // If no node renews its lease, it is the API that is silent.
       if (beat.isLate || lateMs(beat) > nowMs || leases.doubt() !== undefined) continue;
       beat.isLate = true;
       tell({ notYetMs: beat.heardMs, seenMs: nowMs, live: true, isTurn: true });

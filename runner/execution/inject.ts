@@ -28,7 +28,7 @@ export interface InjectorInput {
   readonly world: World;
   readonly allowProtected?: string | undefined;
   readonly unverified?: readonly UnverifiedLink[];
-  /** What the whole plan is called, and a second person's word for it. */
+  /** The id of the whole plan, and a second person's approval of it. */
   readonly planHash?: string | undefined;
   readonly approval?: GivenApproval | undefined;
   readonly kinds: Kinds;
@@ -41,7 +41,7 @@ export interface InjectorInput {
   readonly stopping: AbortSignal;
   /** Waits until every probe is good again, as at the end of a recovery. Throws when that takes too long. */
   whole(signal: AbortSignal): Promise<void>;
-  /** Told when something could not be undone in its time. */
+  /** Called when something could not be undone in time. */
   notUndone(): void;
 }
 
@@ -50,7 +50,7 @@ interface OpenFault {
   readonly spec: FaultSpec;
   record: UndoRecord;
   readonly beganMs: number;
-  /** When its injection ran out of time, with a call under way that nobody hears of any more. */
+  /** When its injection timed out, with a call in flight whose outcome will never be known. */
   cutShortMs?: number;
 }
 
@@ -75,14 +75,14 @@ export class Injector {
   readonly #open: OpenFault[] = [];
   /** By fault: whether it is seen to take effect. */
   readonly #effects = new Map<string, EffectWatch>();
-  /** By fault that others carry out: ends what tells of it. */
+  /** By externally run fault: stops following it. */
   readonly #following = new Map<string, () => Promise<void>>();
   /** By fault: from the end of its injection until its undo begins. */
   readonly #inForce = new Map<string, { readonly kind: string; readonly fromMs: number; toMs: number }>();
   readonly #leftBroken: LeftBroken[] = [];
-  /** By fault: takes back the clock's task that would undo it. */
+  /** By fault: cancels its scheduled undo. */
   readonly #takeBack = new Map<string, () => void>();
-  /** Ends with the last injection that was asked for. They take turns: the guard's sum must not change under one. */
+  /** Settles with the last queued injection. They run one at a time, so that the guard's totals can't change during one. */
   #turn: Promise<unknown> = Promise.resolve();
   /** Ends once the injection under way has marked all that it changes: an undo before that could change what it takes for the original. */
   #marking: Promise<unknown> = Promise.resolve();
@@ -165,7 +165,7 @@ export class Injector {
     }
   }
 
-  /** Whether it is not known yet of some fault that it took effect. */
+  /** Whether any fault's effect is still unconfirmed. */
   isLooking(): boolean {
     return [...this.#effects.values()].some((effect) => effect.isLooking());
   }
@@ -203,7 +203,7 @@ export class Injector {
       this.#marking = promise;
       return work(resolve).finally(resolve);
     });
-    // Whoever asked for this turn gets its error; the next turn must come all the same.
+    // The caller gets the error; the next turn must still run.
     this.#turn = mine.then(nothing, nothing);
     return mine;
   }
@@ -237,7 +237,7 @@ export class Injector {
       // A disk may take its time.
       this.#requireAwake(spec.id, lookedMs);
     } catch (error) {
-      // The record is written, and nothing has been touched: nobody may be sent to undo it.
+      // The record is written, but nothing has been touched: it must not be undone.
       if (undo) journal.append('fault.undone', { fault: spec.id, verified: true, said: 'nothing to undo: it was not injected' });
       throw error;
     }
@@ -292,15 +292,15 @@ export class Injector {
     if (undo) this.#undoInTime(spec);
   }
 
-  /** @throws Refused when what was seen then may not be so any more */
+  /** @throws Refused if what was seen then may be out of date */
   #requireAwake(id: string, lookedMs: number): void {
     if (this.#stalls?.since(lookedMs)) throw new Refused([`fault ${id}: ${stalled}`]);
   }
 
   /**
-   * AWS tells of ownership tags late, so the plan may not have seen those of another fault of this very run: neither could be undone then.
+   * AWS reports ownership tags late, so the plan may have missed those of another fault in this run: neither could be undone then.
    *
-   * @throws Refused when that has marked what this one is about to
+   * @throws Refused if that fault has tagged something that this one is about to tag
    */
   #requireUnmarked(id: string, record: UndoRecord): void {
     const marks = new Set(markedIn(record));
@@ -350,7 +350,7 @@ export class Injector {
         inventory,
         before,
         faults: [fault],
-        // What was spared is no part of any sum.
+        // Spared targets count towards no limit.
         hit: this.#hit.map((one) => ({ ...one.fault, targets: one.strikes.hit() })),
         identity,
         approved,
@@ -370,7 +370,7 @@ export class Injector {
     }
   }
 
-  /** The platform is broken by now, and may not tell what it has: only what the response is about is looked at again. */
+  /** The platform is broken by now and may not answer, so only what the response acts on is read again. */
   async #planResponse(spec: FaultSpec): Promise<LivePlan> {
     const { scenario, world, clock, kinds, seed, plan, approved, inventory } = this.#input;
     const lookedMs = clock.now();
@@ -390,7 +390,7 @@ export class Injector {
     const [{ spec, record, beganMs, cutShortMs }] = this.#open.splice(index, 1) as [OpenFault];
     const isSeen = this.#effects.get(id)?.isSeen();
     await this.#effects.get(id)?.undo();
-    // What takes effect from now on responds to nothing any more.
+    // A response that took effect after this point would have nothing to respond to.
     for (const response of this.#input.scenario.respond ?? []) if (response.after === id) await this.#effects.get(response.id)?.stop();
     const { journal, scenario, kinds, world, clock, run } = this.#input;
     const timeoutMs = scenario.recovery.undoTimeout;

@@ -1,13 +1,13 @@
 import { DeadlineExceeded, withDeadline, type Clock } from '../core/index.ts';
 
 const injectDeadlineMs = 30_000;
-/** Nothing else can be undone before an injection has ended: once the run is to end, one that gets no answer holds it up no longer. */
+/** Undoing waits for the injection: once the run is stopping, an injection that gets no answer may delay it only this long. */
 const stoppedDeadlineMs = 5_000;
 
 /**
- * Gives an injection its time, and little more once the run is to end.
+ * Puts a deadline on an injection, and shortens it once the run is stopping.
  *
- * @param waitsMs for how long it waits for others, besides
+ * @param waitsMs extra time that it spends waiting for others
  * @throws DeadlineExceeded when its time is over; whatever `inject` throws before
  */
 export async function withInjectionDeadline<T>(

@@ -4,7 +4,7 @@ import type { Journal } from '../journal/index.ts';
 /** A fault may silence thousands, and one is proof enough. */
 const mostTold = 20;
 
-/** Writes down who of those that are asked answers no more: of some faults that is the only sign. */
+/** Records which of the services being asked stop answering: for some faults that is the only evidence. */
 export function noteSilence(answers: PodAnswers, journal: Pick<Journal, 'append' | 'runTime'>): () => void {
   const silent = new Set<string>();
   let told = 0;

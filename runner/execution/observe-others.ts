@@ -4,7 +4,7 @@ import { workOfOthers } from '../judging/index.ts';
 import type { Recording } from './record.ts';
 
 /**
- * Measures while others work. In the journal this stands as a fault of nobody's that hits nothing, from which all times count.
+ * Measures while others work. The journal records this as a fault without targets, from which all times count.
  *
  * @param stopping aborts when the run has to end
  * @throws the reason of `stopping`

@@ -2,7 +2,7 @@ import { shortName, type Target, type Volume } from '../core/index.ts';
 import type { Detail, Milestone } from '../journal/index.ts';
 import type { Activity, PlatformView } from '../platform/index.ts';
 
-/** When a look was begun and when its answer was there, on the clock, in milliseconds. */
+/** When a poll started and when its answer arrived, in milliseconds on the clock. */
 export interface Look {
   readonly askedMs: number;
   readonly seenMs: number;
@@ -13,26 +13,26 @@ export interface PlatformHistoryInput {
   milestone(milestone: Milestone): void;
 }
 
-/** What was seen last of one thing. */
+/** The last seen state of one resource. */
 interface Seen {
   readonly milestone: Milestone;
-  /** When the last look that showed it so was begun: a change came after that. */
+  /** When the last poll that showed this state started: any change came later. */
   askedMs: number;
   told: boolean;
 }
 
 /**
- * Turns looks into changes of state. A change lies between the beginning of the last look that showed the old state and
+ * Turns polls into state changes. A change lies between the start of the last poll that showed the old state and
  * the arrival of the first that shows the new one.
  *
- * Told at once: instances with a role. Told once its target is hit, beginning with the state it was in before: groups,
+ * Recorded at once: instances with a role. Recorded once their target is hit, starting with their previous state: groups,
  * volumes, names.
  */
 export class PlatformHistory {
   readonly #input: PlatformHistoryInput;
   readonly #seen = new Map<string, Seen>();
   readonly #old = new Set<string>();
-  /** The previous look of each kind: what is new was not there then. */
+  /** The previous poll of each kind: anything new didn't exist then. */
   readonly #previous = new Map<string, Look>();
   /** By volume: what the machine is called, and the ids of all that had it. */
   #dataVolumes = new Map<string, { readonly subject: string; readonly holders: Set<string> }>();

@@ -18,14 +18,14 @@ const everyMs = { busy: 500, calm: 1000 };
 const activitiesEveryMs = { busy: 800, calm: 5000 };
 /** The name server is asked for what was hit only. */
 const dnsEveryMs = { busy: 250, calm: 1000 };
-/** Nothing happens when nothing was hit or seen to change for this long. */
+/** The platform counts as quiet when nothing was hit or seen to change for this long. */
 const settledAfterMs = 15_000;
 const napMs = 100;
 const timeoutMs = 5000;
 
 /**
  * Begins to watch instances, groups, volumes, scaling activities and names, at most eight API calls a second. Milestones
- * are told of instances that have a role, and of all that concerns what was hit.
+ * are recorded for instances that have a role, and for everything related to what was hit.
  *
  * @throws ExpectedError when the first look fails
  */
@@ -98,7 +98,7 @@ export async function watchPlatform({ world, clock, hit, milestone, note }: Plat
         if (!told.has(what + why) && !closed.signal.aborted) note({ code: 'unreadable', what, why });
         told.add(what + why);
       }
-      // In short naps: the pace changes as soon as something is hit.
+      // Short sleeps, so that the pace changes as soon as something is hit.
       while (!closed.signal.aborted && clock.now() < startMs + pace()) {
         await clock.sleep(Math.min(napMs, startMs + pace() - clock.now()), closed.signal).catch(ignore);
       }
@@ -132,12 +132,12 @@ export async function watchPlatform({ world, clock, hit, milestone, note }: Plat
   };
 }
 
-/** Those who wait for the next look: one that begins after they came. */
+/** Callers waiting for the next poll, which has to start after they called. */
 function waitingRoom<T>() {
   let waiting = Promise.withResolvers<T>();
   waiting.promise.catch(ignore);
   return {
-    /** A look begins: who comes from here on waits for the next. */
+    /** A poll starts: later callers wait for the next one. */
     call() {
       const called = waiting;
       waiting = Promise.withResolvers<T>();
@@ -158,7 +158,7 @@ function waitingRoom<T>() {
   };
 }
 
-/** For rejections that are told elsewhere. */
+/** For rejections that are reported elsewhere. */
 function ignore(): void {
   // The same rejection reaches whoever asked, or the journal.
 }

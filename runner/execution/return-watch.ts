@@ -24,7 +24,7 @@ export interface ReturnWatchInput extends Recording {
   missing(signal: AbortSignal): Promise<readonly string[]>;
 }
 
-/** Looks whether what was hit is back. Probes may be good without it: writes need no more than a majority. */
+/** Checks whether what was hit is back. Probes may be good before that: writes only need a majority. */
 export class ReturnWatch {
   readonly #input: ReturnWatchInput;
   readonly #sinceMs: number;
@@ -38,7 +38,7 @@ export class ReturnWatch {
     this.#sinceMs = input.clock.wall();
   }
 
-  /** Whether all of it is, by a look of now, or by one of just before that found something missing. Throws the signal's reason. */
+  /** Whether everything is back, by a new check or a very recent one that found something missing. Throws the signal's reason. */
   async isBack(signal: AbortSignal): Promise<boolean> {
     const { clock, hit } = this.#input;
     const targets = hit();

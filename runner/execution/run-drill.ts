@@ -21,23 +21,23 @@ export interface DrillInput {
   readonly kinds: Kinds;
   readonly environment: Environment;
   readonly seed: number;
-  /** What the run is called: its folder in `out`. */
+  /** The run's name, which is its folder in `out`. */
   readonly id: string;
   /** The folder of runs. One that has left something broken there is recovered first. */
   readonly out: string;
   /** The command that runs it again, for its report. */
   readonly command: string;
-  /** Who runs it; what the platforms know of that is added. */
+  /** Who runs it; the identities that the platforms report are added. */
   readonly by: RunBy;
   /** The file that the drill is from. */
   readonly drillFile: DrillOrigin;
-  /** What a plan was called that somebody has approved: nothing else is broken then. */
+  /** The id of an approved plan: nothing outside that plan is broken. */
   readonly approved?: string | undefined;
-  /** A second person's word for that plan. */
+  /** A second person's approval of that plan. */
   readonly approval?: GivenApproval | undefined;
-  /** The environment's name, typed by somebody who means to break one that is protected. */
+  /** The environment's name, typed to confirm a run on a protected one. */
   readonly allowProtected?: string | undefined;
-  /** What becomes the watchdog of a run when its folder is added; left out: a run that dies waits for `firedrill recover`. */
+  /** The watchdog's command, without the run's folder. Without it, a run that dies waits for `firedrill recover`. */
   readonly watchdog?: readonly string[] | undefined;
   /** Aborts when the run is to end: everything is undone then. */
   readonly interrupt: AbortSignal;
@@ -47,9 +47,9 @@ export interface DrillInput {
   compareWith?(prepared: Prepared): Promise<readonly Counterpart[]>;
   /** Everything is known and nothing was touched: the last moment to say no, by throwing. `stop` aborts when the run is to end. */
   confirm(prepared: Prepared, stop: AbortSignal): Promise<void>;
-  /** Hears of all that happens, as it happens. */
+  /** Called with each event as it happens. */
   onEntry(entry: Entry): void;
-  /** A line for people, about the harness itself. */
+  /** Prints a line about the harness itself. */
   say(line: string): void;
   readonly host: Host;
 }
@@ -107,9 +107,9 @@ interface Holding {
   readonly unverified: readonly UnverifiedLink[];
   readonly lock: Lock;
   readonly folder: string;
-  /** From when the watchdog is told of something until it was seen to be restored, the lock stays, whatever happens. */
+  /** From when the watchdog learns of a fault until it is verified as restored, the lock stays, whatever happens. */
   isArmed: boolean;
-  /** Leaves to the watchdog what is not undone. */
+  /** Hands over to the watchdog whatever isn't undone. */
   leave: () => void;
   /** Where notes go from now on; undefined: nowhere. */
   noteIn(journal: Journal | undefined): void;
@@ -120,7 +120,7 @@ async function runLocked(input: DrillInput, holding: Holding): Promise<JudgedRun
   const { world, lock, folder } = holding;
   const seen = await prepareSafely(input, holding);
   const prepared = { ...seen, ...(input.expect && { expects: await input.expect(seen) }), ...(input.compareWith && { counterparts: await input.compareWith(seen) }) };
-  // What others do is in nobody's limits.
+  // Limits don't apply to what others do.
   const open = breaksNothing(scenario) ? undefined : openLimits(environment);
   if (open !== undefined) say(`warning: ${open}`);
   await input.confirm(prepared, AbortSignal.any([input.interrupt, lock.ended]));
@@ -135,7 +135,7 @@ async function runLocked(input: DrillInput, holding: Holding): Promise<JudgedRun
     return isUntagged ? [{ fault, byHand: byHand!(undo!, environment, { id, drill: scenario.name }).join('; ') }] : [];
   });
   if (mayLeave) await lock.mayBreak(untagged);
-  // Where there is nothing to restore, one beside this process still gives the lock back, and deletes what probes have written.
+  // With nothing to restore, a local watchdog still releases the lock and deletes what probes have written.
   const watchdog = mayLeave || !environment.watchdog?.job ? input.watchdog : undefined;
   const nodesHit = watchdog && environment.watchdog ? await nodesHitBy(prepared, world, say) : [];
   const notifier = await notifierFor(environment, { ...host, record: (body) => journal.append('notification', body) });
@@ -154,7 +154,7 @@ async function runLocked(input: DrillInput, holding: Holding): Promise<JudgedRun
   const warnings = [...(prepared.warnings ?? []), ...(open === undefined ? [] : [open])];
   const by = { ...input.by, ...knownAs };
   const outcome = await run({ ...input, ...prepared, warnings, platform, previous, by, world, journal, words: host.journalWords, clock: realClock, versions, approved, interrupt: AbortSignal.any([input.interrupt, lock.ended, ...(mayLeave ? [lost] : [])]) });
-  // Only who has seen everything restored sends the watchdog home: else it goes on once this run has ended.
+  // Dismiss the watchdog only if everything was verified as restored; otherwise it takes over when this run ends.
   holding.isArmed = outcome === 'not-undone' && watchdog !== undefined;
   if (holding.isArmed && lost.aborted) say(`nobody goes on trying to undo what is left, as the watchdog is gone: firedrill recover ${quoted(folder)}`);
   else if (holding.isArmed) say('the watchdog goes on trying to undo what is left, until it is or until firedrill recover takes over');
@@ -176,13 +176,13 @@ async function prepareSafely(input: DrillInput, { world, unverified }: Holding):
   return prepared;
 }
 
-/** The plan is made again: it is the one that was approved only when nothing that it is made of has changed. */
+/** Plans again: the result matches the approved plan only if none of its inputs has changed. */
 function otherThanApproved({ approved, source, seed }: DrillInput, { planHash }: Prepared): string[] {
   if (approved === undefined || approved === planHash) return [];
   return [`plan ${approved} was approved, and it is ${planHash} now: the drill, its settings, the environment file or the platform have changed since; look again: firedrill plan ${quoted(source)} --seed ${seed}`];
 }
 
-/** Judges the run, once, from what is on disk, and tells others. */
+/** Judges the run once, from what is on disk, and sends notifications. */
 async function conclude({ environment, host, say }: DrillInput, journal: Journal, notifier: Notifier | undefined, told: readonly Entry[]): Promise<JudgedRun> {
   await journal.written();
   const { run: facts } = await judgeRun(journal.folder, { unwritten: journal.unwritten });

@@ -42,7 +42,7 @@ export interface WatchingInput {
   readonly inForce: ProbeContext['inForce'];
 }
 
-/** All probes of a run, asking. */
+/** The running probes of a run. */
 export interface Watching {
   readonly streams: readonly StreamState[];
   /** For how long the harness itself has stalled so far, in milliseconds. */
@@ -107,7 +107,7 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
         const recorder = recordTo(journal, clock, name, state, stream);
         // Streams of one pace would all ask in the same instant and wait for each other: spread them over the interval.
         const startAtMs = clock.now() + (isWall ? 0 : everyMs * ((phase++ * 0.381_966) % 1));
-        // Nobody chose to have a wall watched in this drill: a platform that is slow must not get more and more connections.
+        // Nobody asked for a wall to be watched in this drill, so a slow platform must not get more and more connections.
         const running: RunningStream = startStream({ stream, everyMs, timeoutMs, clock, startAtMs, blind, ...(isWall && { mostInFlight: 1 }), ...recorder });
         const unfollow = stream.follow?.((turn) => recorder.turned(turn));
         stoppers.push(async () => {
@@ -146,7 +146,7 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
   }
 }
 
-/** What tells more than Kubernetes does: how old its reports are, and what pods answer themselves. Each is done without where it can't be. */
+/** Sources beyond Kubernetes' status: how old its reports are, and what pods answer themselves. Each is skipped where unavailable. */
 async function askServices(
   { plan, scenario, kinds, world, clock, others, kubernetes, note }: WatchingInput & { readonly kubernetes: ClusterWatch | undefined; note(fact: RunNote): void },
   stoppers: (() => Promise<void>)[],
@@ -170,7 +170,7 @@ interface OpenedProbe {
   readonly probe: OpenProbe;
   readonly everyMs: number;
   readonly timeoutMs: number;
-  /** It is the environment's, and not the drill's. */
+  /** It belongs to the environment, not to the drill. */
   readonly isWall: boolean;
 }
 
@@ -253,7 +253,7 @@ function recordTo(journal: Journal, clock: Clock, probe: string, state: StreamSt
       state.observe(seenMs, seenMs, is.value, is.why ?? '');
       if (seenMs >= turnsUntilMs) [turnsUntilMs, turns] = [seenMs + 1_000, 0];
       turns += 1;
-      // What flaps is told by its questions: the journal must not grow with it.
+      // Flapping already shows in the answers: the journal must not grow with it.
       if (turns > mostTurnsASecond) return;
       write(notYetMs, notYetMs, was);
       // What was answered in between was as old as that.
@@ -266,7 +266,7 @@ function recordTo(journal: Journal, clock: Clock, probe: string, state: StreamSt
   };
 }
 
-/** All streams of a process that stalled tell of it: what one has told already is left out. */
+/** Every stream reports a stall of the process: what one has already recorded is left out. */
 function recordBlindness(journal: Journal, stalled: (ms: number) => void): (fromMs: number, toMs: number) => void {
   let toldUntilMs = -Infinity;
   return (fromMs, toMs) => {

@@ -79,7 +79,7 @@ export async function run(input: RunInput): Promise<Outcome> {
   const names = { id: input.id, drill: scenario.name };
   let watching: Watching | undefined;
   const whole = (signal: AbortSignal): Promise<void> => waitUntilHealthy(input, watching?.streams ?? [], { injector, back }, signal);
-  // What can't be undone is the watchdog's as soon as this run has ended: nothing more is broken, and no recovery waited for.
+  // What can't be undone passes to the watchdog when this run ends: no more faults are injected, and no recovery is awaited.
   const notUndone = (): void => stopping.abort(new Stop('not-undone', { code: 'not-undone', faults: injector.leftBroken() }, words));
   const injector: Injector = new Injector({ ...input, run: names, stopping: stopping.signal, whole, notUndone });
   const others = takenByOthers({ ...input, environment: input.world.environment });
@@ -127,7 +127,7 @@ async function goThroughPhases(
     if (tookMs > baseline.within) {
       const stalled = stalledMs() > muchStill * tookMs && { stalled: { forMs: stalledMs(), ofMs: tookMs } };
       const unsteady = { forMs: baseline.for, withinMs: baseline.within, troubles: troublesOf(streams), ...stalled };
-      // Where nothing is to be broken, what is down already keeps nobody from measuring the rest.
+      // If nothing is to be broken, something that is already down doesn't prevent measuring the rest.
       const steady = onlyMeasures ? streams.filter((stream) => stream.isSteady(baseline.for, clock.now())) : [];
       if (steady.length === 0) return { outcome: 'no-baseline', because: { code: 'no-baseline', ...unsteady } };
       noteFact(input, { code: 'partial-baseline', ...unsteady });
@@ -164,8 +164,8 @@ async function goThroughPhases(
 
 /**
  * Whether every probe becomes good for `stableFor`, counted from now, and all that was hit is back, within the recovery timeout. What was good
- * before the faults had taken effect is no recovery. At the walls of the environment somebody has to have looked since all was good again: what
- * replaces a machine may stand before its wall. One that is open is known, and waiting changes nothing of it.
+ * before the faults had taken effect is no recovery. The environment's walls must have been checked since all was good again: a
+ * replacement machine may come up before its wall does. A wall found open is settled, and waiting won't change that.
  */
 async function becomesHealthy(
   { scenario, clock }: Pick<RunInput, 'scenario' | 'clock'>,
@@ -193,7 +193,7 @@ async function becomesHealthy(
       const wasMissing = back.absent().length > 0;
       if (await back.isBack(signal)) {
         if (!wasMissing && isSteady()) return true;
-        // What has just come back has to stay, too.
+        // What has just come back must also stay up.
         if (wasMissing) restart();
       }
     }

@@ -31,7 +31,7 @@ export function scalingActivities({ autoScaling, clock, hit }: ScalingActivities
     const groups = [...new Set(hit().flatMap(({ group }) => group ?? []))];
     const group = groups[turn % groups.length];
     turn += 1;
-    // Nobody has told which of them were there before: those that began before the drill.
+    // There is no earlier list to compare with, so those that began before the drill count as old.
     return group === undefined ? [] : (await autoScaling.activities({ group, signal })).filter(({ startedAtMs }) => startedAtMs >= begunMs);
   };
 }

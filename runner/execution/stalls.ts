@@ -5,12 +5,12 @@ const lookEveryMs = 250;
 const shortestMs = 3_000;
 
 export interface Stalls {
-  /** Whether this process has stalled since then: what it saw before may not be so any more. */
+  /** Whether this process has stalled since then: what it saw before may be out of date. */
   since(ms: number): boolean;
   end(): void;
 }
 
-/** Notices when this process stalls, as a machine does that sleeps, or has no time for it. */
+/** Notices when this process stalls, as when the machine sleeps or is overloaded. */
 export function watchForStalls(clock: Clock): Stalls {
   let awakeMs = clock.now();
   let overMs = -Infinity;

@@ -3,9 +3,9 @@ import type { Absence } from '../journal/index.ts';
 import { workloadKey } from '../kinds/index.ts';
 
 /**
- * What was hit and is not as it was before the first fault: what this is about is whatever stood there, and not the very machine or
- * pod. What was down before is not missed, nor what nobody replaces (a machine of no group, a pod of no workload). Where somebody else wants
- * fewer by now, fewer are enough.
+ * What was hit and isn't back to its state before the first fault; a replacement will do, it needn't be the same machine or
+ * pod. Ignores what was already down, and what nothing replaces (a machine without a group, a pod without a workload). If somebody has scaled
+ * down since, the lower count is enough.
  */
 export function stillMissing(hit: readonly Target[], before: Inventory, now: Inventory): Absence[] {
   const all = [...members(hit, before, now), ...machines(hit, before, now), ...workloads(hit, before, now)];
@@ -30,7 +30,7 @@ function members(hit: readonly Target[], { etcd: had }: Inventory, { etcd: has }
 function machines(hit: readonly Target[], before: Inventory, now: Inventory): Absence[] {
   const short = new Map(now.groups.flatMap((group): [string, Absence][] => {
     const had = before.groups.find(({ name }) => name === group.name);
-    // Who may launch nothing replaces nothing.
+    // A group that may not launch replaces nothing.
     if (!had || group.suspended.includes('Launch')) return [];
     const [wanted, there] = [Math.min(inService(had), group.desired), inService(group)];
     return there < wanted ? [[group.name, { code: 'group', name: shortName(group.name), counts: 'machines', has: there, of: wanted }]] : [];
@@ -55,7 +55,7 @@ function inService({ members }: Group): number {
   return members.reduce((sum, { lifecycle, healthy, weight = 1 }) => sum + (lifecycle === 'InService' && healthy ? weight : 0), 0);
 }
 
-/** A machine that runs may be no node yet. */
+/** A running machine may not have joined as a node yet. */
 function nodesOf(group: string, before: Inventory, now: Inventory): Absence[] {
   const [had, has] = [before, now].map(({ instances, kubernetes }) => {
     const own = new Set(instances.flatMap((one) => (one.group === group && one.state === 'running' ? [one.id] : [])));
@@ -83,7 +83,7 @@ function workloads(hit: readonly Target[], { kubernetes: had }: Inventory, { kub
   });
 }
 
-/** Whose pods went with their nodes. Where no node comes in its place, there may be no room for them. */
+/** Workloads whose pods were lost with their nodes. Without a replacement node there may be no room for them. */
 function onNodes(hit: readonly Target[], { pods }: Cluster): string[] {
   const nodes = new Set(hit.flatMap(({ kind, node, group, survives }) => (node !== undefined && kind !== 'pod' && (survives || group !== undefined) ? [node] : [])));
   return pods.flatMap(({ namespace, node, workload }) => (workload !== undefined && nodes.has(node ?? '') ? [workloadKey({ namespace, workload })] : []));

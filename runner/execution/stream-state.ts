@@ -2,7 +2,7 @@ import type { Value } from '../core/index.ts';
 import type { Trouble } from '../journal/index.ts';
 import { longestLateMs, toleratedMs } from '../judging/index.ts';
 
-/** What the judge calls late by more than this share of its measure ends a streak here: the judge must not see less of one. */
+/** An answer that is late by more than this share of the judge's limit ends a streak here, so the judge never sees a shorter one. */
 const lateShare = 0.8;
 
 /** What a stream says at this moment, and since when. Times are those of the clock, in milliseconds. */
@@ -21,7 +21,7 @@ export class StreamState {
   badSince: number | undefined;
   /** The latest start of a question whose answer is known. */
   #knownMs = -Infinity;
-  /** It watches a wall of the environment: no drill has chosen it, and one good answer is a steady state. */
+  /** It watches a wall of the environment: the drill didn't ask for it, and one good answer is a steady state. */
   readonly isWall: boolean;
   /** How far its answers may lag behind the platform. */
   readonly delayMs: number;
@@ -69,12 +69,12 @@ export class StreamState {
     return this.goodSince !== undefined && (this.isWall || this.#goodUntil - this.goodSince >= forMs);
   }
 
-  /** Whether something is known of it, good or bad, by a question that was asked since then. */
+  /** Whether a question asked since then has had a definite answer, good or bad. */
   isKnownSince(ms: number): boolean {
     return this.#knownMs >= ms;
   }
 
-  /** What was good so far counts no more: a streak begins with the next good answer. */
+  /** Resets the streak: a new one begins with the next good answer. */
   restart(): void {
     this.goodSince = undefined;
   }

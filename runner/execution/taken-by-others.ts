@@ -14,7 +14,7 @@ const leaving: Readonly<Partial<Record<Milestone['facet'], readonly string[]>>> 
   pod: ['terminating', 'gone'],
 };
 
-/** What others may remove while firedrill measures: followed as what a fault hits is, so that its way back can be told. */
+/** What others may remove while firedrill measures: followed like a fault's targets, so that its recovery can be reported. */
 export interface TakenByOthers {
   readonly followed: readonly Target[];
   /** Those of them that were taken so far. */

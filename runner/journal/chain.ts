@@ -9,7 +9,7 @@ import { journalPath } from './read-journal.ts';
 import { firstEntry, receiptOf, receiptsIn, type Receipt } from './receipts.ts';
 import { isRunId } from './run-name.ts';
 
-/** Of a folder of runs, so many of the newest are looked at for the last one of a platform. */
+/** How many of a folder's newest runs are searched for the last one on a platform. */
 const mostLookedAt = 200;
 
 const keptSchema = z.object({
@@ -21,7 +21,7 @@ const keptSchema = z.object({
 });
 type Kept = z.output<typeof keptSchema>;
 
-/** In this user's own folder: whoever else can write to the runs can't make it fit. */
+/** In the user's own folder, so that others who can write to the runs can't forge a match. */
 function keptFile(variables: NodeJS.ProcessEnv): string | undefined {
   const folder = ownFolder('state', variables);
   return folder && join(folder, 'receipts.ndjson');
@@ -42,8 +42,8 @@ async function readKept(variables: NodeJS.ProcessEnv): Promise<Kept[]> {
 }
 
 /**
- * Keeps the receipt of a journal as it is now, on this machine. The record is as true without it: why it could not be kept is told, and
- * no failure.
+ * Stores the journal's current receipt on this machine. The record is valid without it, so a problem with storing it is reported but
+ * isn't a failure.
  *
  * @param folder of a run, or the path of a journal
  * @param ranOn given by the run itself, at its end
@@ -92,7 +92,7 @@ export async function previousReceipt(run: string, environment: Environment, out
   return last === undefined ? kept : receiptOf(join(out, last));
 }
 
-/** The receipt that a run has of the one before it. */
+/** The previous run's receipt, as recorded in this run. */
 export function previousOf(folder: string): Receipt | undefined {
   const started = firstEntry(folder);
   return started?.type === 'run.started' ? receiptsIn(String(started.previous), `in run ${started.run}`)[0] : undefined;

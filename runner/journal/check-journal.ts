@@ -11,9 +11,9 @@ import { journalPath, linesOf, parseEntry } from './read-journal.ts';
 export interface JournalCheck {
   /** What the run, or the game day, is called; null when the journal has lost its beginning. */
   readonly run: string | null;
-  /** Those that are whole. */
+  /** Complete lines only. */
   readonly lines: number;
-  /** The first line that has a hash; null when none has, as those of early versions of firedrill. */
+  /** The first line that has a hash; null if none has, as in journals of early versions. */
   readonly hashedFrom: number | null;
   /** The first line that doesn't fit those before it. */
   readonly misfit: { readonly line: number; readonly why: string } | null;
@@ -38,7 +38,7 @@ export interface NamedFile {
 }
 
 /**
- * Checks each line of a journal against its hash. What was cut off at the end, behind a whole line, leaves no trace in hashes:
+ * Checks each line of a journal against its hash. Hashes can't reveal that whole lines were cut off the end:
  * that takes a signature.
  *
  * @param folder the folder of a run, or the path of its journal
@@ -73,7 +73,7 @@ export async function checkJournal(folder: string): Promise<JournalCheck> {
   return { run, lines, hashedFrom, misfit, torn, ended, lastAt: last?.at ?? null, sha256: before.digest('hex'), files };
 }
 
-/** Whether a run, or a game day, has ended by an entry of this type; no other tells. */
+/** Whether an entry of this type shows that a run or game day has ended; undefined for types that don't say. */
 const ends: ReadonlyMap<string, boolean> = new Map([['run.ended', true], ['day.ended', true], ['day.resumed', false]]);
 
 /** What an entry calls the run, or the game day, that begins with it. */
@@ -81,7 +81,7 @@ function nameIn(entry: { readonly type: string; readonly run?: string; readonly 
   return { 'run.started': entry.run, 'day.started': entry.day }[entry.type];
 }
 
-/** All lines before are as they were written, so that it is this one, or something was cut or added right before it. */
+/** All earlier lines are intact, so either this one was edited, or something was removed or inserted right before it. */
 function whyMisfit(line: string, entry: Entry | undefined, last: Entry | undefined, before: Hash): string | undefined {
   if (!entry) return 'is not an entry: it was changed or added';
   const split = splitHash(line);
@@ -95,7 +95,7 @@ function whyMisfit(line: string, entry: Entry | undefined, last: Entry | undefin
 
 async function checkFile(folder: string, { file, sha256 }: Extract<Entry, { type: 'history' }>): Promise<NamedFile> {
   const hashed = sha256 !== undefined;
-  // A journal may come from anybody: what it names elsewhere is none of its files.
+  // A journal may come from anybody: paths outside its folder aren't treated as its files.
   if (basename(file) !== file) return { file, hashed, why: 'is not beside the journal' };
   const path = join(folder, file);
   const found = lstatSync(path, { throwIfNoEntry: false });

@@ -187,7 +187,7 @@ export const entrySchemas = {
   blind: z.object({ from: number, to: number }),
   milestone: milestoneSchema,
   abort: z.object({ reason: text, because: coded<Ending>().optional() }),
-  /** `clockSetMs`: how far somebody has set the clock on the wall, where that is the news. */
+  /** `clockSetMs`: how far the wall clock was moved, if that is what happened. */
   note: z.object({ text, fact: coded<RunNote>().optional(), clockSetMs: number.optional() }),
   /** A call that changed something, or tried to. `from`: when it was sent. */
   change: changeSchema.extend({ from: number, fault: text.optional(), during: actSchema.optional() }),

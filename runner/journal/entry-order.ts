@@ -4,7 +4,7 @@ interface Missing {
 }
 
 /**
- * Looks at the numbers of a journal's entries as they come. One that stands there twice, as after a write that was tried again
+ * Checks entry numbers as they come. A duplicate, as after a retried write
  * or files that were joined, must not be counted twice; one that was missing may come later.
  *
  * @returns a function that takes the next entry's number: `afterGap` is the number before the gap that it ends

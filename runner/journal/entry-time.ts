@@ -3,14 +3,14 @@ const setBackMs = 1_000;
 
 /** What a journal says of an entry's time. */
 interface Timed {
-  /** UTC, by the clock on the wall. */
+  /** UTC, by the wall clock. */
   readonly at: string;
-  /** Milliseconds of time itself. */
+  /** Elapsed milliseconds. */
   readonly t: number;
 }
 
 /**
- * When an entry was written, in UTC. A clock on the wall may be set meanwhile; time itself isn't.
+ * When an entry was written, in UTC. The wall clock may be changed during a run; elapsed time can't.
  *
  * @param wasSet whether the run has noticed that: otherwise a clock that is ahead means that the journal was taken up again later
  */

@@ -6,7 +6,7 @@ import { parseEntry } from './read-journal.ts';
 /** What was added to a journal. */
 export interface Followed {
   readonly entries: readonly Entry[];
-  /** The file was replaced or cut: these are the first entries, and all before are void. */
+  /** The file was replaced or truncated: these are its first entries, and all earlier ones are void. */
   readonly again: boolean;
 }
 
@@ -20,8 +20,8 @@ export interface FollowOptions {
 }
 
 /**
- * Follows the file of a journal as it is written, from its beginning; waits for it where it isn't there yet. It only reads:
- * who writes it doesn't know. A line that is not whole yet waits for its end; one that is not an entry is left out. Ends when
+ * Tails a journal from its beginning, waiting for the file if it doesn't exist yet. It only reads, so
+ * the writer is unaffected. Waits for the end of a partial line, and skips lines that aren't entries. Ends when
  * `signal` aborts.
  *
  * @throws the system's error when the file is there and can't be read

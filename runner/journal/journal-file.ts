@@ -35,7 +35,7 @@ export interface Journal {
   /** Entries that could not be written, kept so that a verdict can still be given. */
   readonly unwritten: readonly Entry[];
   /**
-   * Makes a file beside it, for a record of another form.
+   * Creates a file next to the journal, for a record in another format.
    *
    * @throws when there is one of this name, or it can't be made
    */
@@ -57,10 +57,10 @@ export interface JournalOptions {
   readonly clock: Clock;
   /** Takes the secrets out of each entry before anybody sees it. */
   readonly mask: Mask;
-  /** Called with each entry as it is added: live output hangs here. */
+  /** Called with each entry as it is added: live output hooks in here. */
   readonly onEntry?: ((entry: Entry) => void) | undefined;
   readonly openSink?: (path: string) => Promise<JournalSink>;
-  /** Goes on with a journal that is there: the last entry that it has. */
+  /** To continue an existing journal: its last entry. */
   readonly after?: Pick<Entry, 'seq' | 't'>;
 }
 
@@ -74,7 +74,7 @@ export async function openJournal({ folder, clock, mask, onEntry, after, openSin
   } catch (error) {
     throw new ExpectedError(`${path} can't be made: ${messageOf(error)}`, exitCodes.badInput, { cause: error });
   }
-  // The run's clock stopped while no process of the run was there.
+  // The run's clock stopped while none of its processes was running.
   const origin = clock.now() - (after?.t ?? 0);
   const lineOf = hashedLines(sink.before);
   const failure = new AbortController();
@@ -147,7 +147,7 @@ export async function openFile(path: string): Promise<JournalSink> {
   return sinkOn(await open(path, 'wx', privateFile.mode));
 }
 
-/** One that is there, to write behind its last whole line. */
+/** Opens an existing file, to append after its last complete line. */
 export async function openAgain(path: string): Promise<JournalSink> {
   const bytes = await readFile(path);
   const { keptBytes, text } = continued(bytes);
@@ -158,7 +158,7 @@ export async function openAgain(path: string): Promise<JournalSink> {
 }
 
 /**
- * How a journal goes on that a dead run has left: behind its last whole line. One that was cut short is not an entry, and must not
+ * Where to continue the journal of a dead run: after its last complete line. A truncated line is not an entry, and must not
  * spoil the next.
  *
  * @returns how many of its bytes stay, and what is written behind them before the next entry

@@ -2,7 +2,7 @@ import { createHash, type Hash } from 'node:crypto';
 
 /**
  * Writes entries as the lines of a journal, in their order. Each line ends with a hash of all lines before it and of its own
- * entry, so that none can be changed, cut or added without a trace in those that follow.
+ * entry, so that editing, removing or inserting a line shows in those that follow.
  *
  * @param before what is in the journal already
  * @returns takes an entry, and gives its line with the line break

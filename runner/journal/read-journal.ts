@@ -17,11 +17,11 @@ export interface ReadJournal {
 }
 
 const chunkBytes = 1 << 20;
-/** Of each kind of damage so many are told, and the others counted. */
+/** How many problems of each kind are listed; the rest are counted. */
 const mostTold = 5;
 
 /**
- * Reads a journal, and tells what it still can: lines that are not entries, or don't fit their schema, are left out and named, and so are
+ * Reads as much of a journal as it can: lines that aren't entries, or don't fit their schema, are skipped and reported, and so are
  * entries that are missing. A last line that is cut short is no damage: the process died while it wrote it.
  *
  * @param folder the folder of a run, or the path of the journal itself
@@ -39,7 +39,7 @@ export function journalPath(folder: string): string {
   return folder.endsWith('.ndjson') ? folder : join(folder, journalFileName);
 }
 
-/** All entries of a run; none for a folder that is no run's, and for a run that has not got so far as a first entry. */
+/** All entries of a run; none if the folder isn't a run, or the run never wrote its first entry. */
 export function entriesIfAny(folder: string): Entry[] {
   try {
     return [...readJournal(folder).entries];
@@ -142,9 +142,9 @@ function readChunk(file: number, chunk: Buffer, path: string): number {
 }
 
 /**
- * The entries of a whole text, for those who can't do without any of them.
+ * The entries of a whole text, for callers that need every one.
  *
- * @param path told in errors
+ * @param path for error messages
  * @throws ExpectedError when a line before the last is not an entry
  */
 export function parseJournal(text: string, path: string): Entry[] {

@@ -4,9 +4,9 @@ import { readdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { readOwn, replaceFile } from '../core/index.ts';
 
-/** What is made of the runs in a folder, each of which is read once. */
+/** A cache of results for the runs in a folder, so that each is read once. */
 export interface ReadOnce<T> {
-  /** What `read` makes of a run's folder, or has made of it when it was as it is now. What it throws isn't kept. */
+  /** The result of `read` for a run's folder, cached while the folder is unchanged. Errors aren't cached. */
   of(run: string, read: (folder: string) => Promise<T>): Promise<T>;
   /** Keeps all of it for the next process, if the folder of runs can be written. */
   keep(): Promise<void>;
@@ -17,12 +17,12 @@ const endless = '\uFDD0';
 
 /**
  * @param out the folder of runs; `.firedrill-<what>` in it may be deleted at any time
- * @param what is made of them: plain data
+ * @param what names the cached data, which must be plain data
  */
 export async function readOnce<T>(out: string, what: string): Promise<ReadOnce<T>> {
   const runs = resolve(out);
   const path = join(runs, `.firedrill-${what}`);
-  // Another firedrill may make something else of the same run, texts name the folder, and a loss of power may leave half a file.
+  // Another version may read the same run differently, texts name the folder, and a power failure may leave half a file.
   const maker = `${programNow()}\n${runs}\n`;
   const sealOf = (text: string): string => createHash('sha256').update(maker).update(text).digest('hex');
   const before = (await readOwn(path).catch(() => undefined)) ?? '';
@@ -78,7 +78,7 @@ function stateOf(folder: string): string | undefined {
   }
 }
 
-/** Stands for this very firedrill: files of the package are named after what is in them, those of a checkout may be edited. */
+/** Identifies this build: the package's files are named by their content, while those of a checkout may be edited. */
 function programNow(): string {
   const top = join(import.meta.dirname, '../..');
   const folders = import.meta.filename.endsWith('.ts') ? ['cli', 'runner', 'scenarios'] : ['shared'];
@@ -88,7 +88,7 @@ function programNow(): string {
       return [file, size, mtimeMs];
     })));
   } catch {
-    // Somebody has made it part of a program of their own, which may be any: nothing is known again.
+    // Bundled into some other program, which can't be identified: nothing is reused.
     return randomBytes(16).toString('hex');
   }
 }

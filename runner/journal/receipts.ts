@@ -6,8 +6,8 @@ import { journalPath, linesOf, parseEntry } from './read-journal.ts';
 import { extentOf, firstBytes } from './signatures.ts';
 
 /**
- * What a journal was at some time, in one word that can be kept elsewhere: `<run>.<lines>.<SHA-256 of those lines>`. What is appended
- * later leaves it as good as it was.
+ * A journal's state at some time, as one token that can be stored elsewhere: `<run>.<lines>.<SHA-256 of those lines>`. Appending
+ * to the journal doesn't invalidate it.
  */
 export interface Receipt {
   readonly run: string;

@@ -6,12 +6,12 @@ export function partsOfRunName(name: string): { readonly stamp: string; readonly
   return stamp === undefined || drill === undefined ? undefined : { stamp, drill };
 }
 
-/** When a run began, as its name begins: names in their order as texts are in the order of time. */
+/** A run's start time as it begins its name, so that names sort chronologically. */
 export function runStamp(wallMs: number): string {
   return new Date(wallMs).toISOString().replaceAll(/[-:]|\.\d+/g, '');
 }
 
-/** A name for a run of a drill: in the order of time as texts, and different each time. */
+/** A unique name for a run of a drill; names sort chronologically. */
 export function runId(drill: string, wallMs: number): string {
   return `${runStamp(wallMs)}-${drill}-${randomBytes(2).toString('hex')}`;
 }

@@ -6,10 +6,10 @@ import { checkSshSignature, messageOf, replaceFile, signWithSsh } from '../core/
 import type { Environment } from '../environment/index.ts';
 import { journalPath } from './read-journal.ts';
 
-/** A signature beside a journal, and what became of looking at it. */
+/** A signature next to a journal, and the result of checking it. */
 export interface JournalSignature {
   readonly file: string;
-  /** It is one of the journal's first lines, up to this. */
+  /** It covers the journal up to this line. */
   readonly lines: number;
   /** The fingerprint of the key, `SHA256:…`; null when it doesn't fit these lines. */
   readonly key: string | null;
@@ -21,7 +21,7 @@ export interface JournalSignature {
 
 /**
  * Signs a journal as it is now, beside it: `journal.57.sig` is a signature of its first 57 lines, so that what is appended later
- * leaves it as good as it was.
+ * doesn't invalidate it.
  *
  * @param folder of a run, or the path of a journal
  * @param key an SSH key
@@ -39,15 +39,15 @@ export async function signJournal(folder: string, key: string): Promise<string> 
 /**
  * A key that can't sign is better found before anything is broken.
  *
- * @throws ExpectedError where the environment has such a one
+ * @throws ExpectedError if the environment's key can't sign
  */
 export async function requireSigning({ signingKey }: Pick<Environment, 'signingKey'>): Promise<void> {
   if (signingKey !== undefined) await signWithSsh('', signingKey);
 }
 
 /**
- * Signs a journal to which nothing more is to be added, where its environment has a key for that. What was recorded is as true
- * without it: why it could not be signed is told, and no failure.
+ * Signs a finished journal, if its environment has a signing key. The record is valid
+ * without a signature, so a problem with signing is reported but isn't a failure.
  *
  * @param say takes a line for people
  */

@@ -3,13 +3,13 @@ import { checkJournal, type JournalCheck } from './check-journal.ts';
 import { whyNotAsIn, type Receipt } from './receipts.ts';
 import { checkSignatures, type JournalSignature } from './signatures.ts';
 
-/** Whether what a run, or a game day, has recorded is as it was written, and what says so. */
+/** Whether the record of a run or game day is unmodified, and the evidence for that. */
 export interface VerifiedRun extends Pick<JournalCheck, 'run' | 'lines' | 'sha256'> {
-  /** What was changed, cut or added, one sentence each; empty when nothing was, as far as can be told. */
+  /** Each modification, in one sentence; empty if none was detected. */
   readonly changes: readonly string[];
-  /** What it rests on: hashes alone can be made anew by whoever edits the journal. */
+  /** What the answer rests on: anybody who edits the journal can recompute its hashes. */
   readonly proof: 'signature' | 'hashes' | 'none';
-  /** That which covers most lines; null when there is none that fits. */
+  /** The valid signature that covers the most lines; null if there is none. */
   readonly signature: JournalSignature | null;
   /** The receipts that it fits; left out where there is none. */
   readonly receipts?: readonly Pick<Receipt, 'lines' | 'from'>[];
@@ -23,8 +23,8 @@ export interface VerifiedRun extends Pick<JournalCheck, 'run' | 'lines' | 'sha25
  * Verifies a run, or a game day, by the hashes in its journal, and by the signatures beside it.
  *
  * @param folder the folder of a run, or the path of a journal
- * @param signers a file of allowed signers: what none of them has signed counts as changed
- * @param receiptsOf what was noted of it elsewhere, by what its journal calls it
+ * @param signers a file of allowed signers: anything that none of them has signed counts as modified
+ * @param receiptsOf the receipts kept elsewhere, by the name in the journal
  * @throws ExpectedError when it is not a journal, or signatures can't be checked here
  */
 export async function verifyRun(folder: string, signers?: string, receiptsOf: (run: string | null) => readonly Receipt[] = () => []): Promise<VerifiedRun> {

@@ -38,7 +38,7 @@ export function isInDoubt(effect: EffectFacts | undefined): effect is EffectFact
   return effect?.value === 'hit-nothing' || effect?.value === 'not-seen';
 }
 
-/** Whether anything of it was hit for all that is known. */
+/** Whether it hit anything, as far as is known. */
 export function tookHold(fault: FaultHistory): boolean {
   return fault.injectedMs !== null && (!isInDoubt(effectOf(fault)) || fault.sightings.some(({ took }) => took));
 }

@@ -144,7 +144,7 @@ function podsAmong({ targets }: FaultHistory, { asked, started }: History): numb
   return pods.length === 0 ? undefined : counted.find(({ namespace, workload }) => pods.every((pod) => pod.namespace === namespace && pod.workload === workload))?.pods;
 }
 
-/** A load of which more is missing is another one. */
+/** With more than this missing, it is no longer the same load. */
 const unsentShare = 0.01;
 
 function notesOf({ notes, blind, ended, endMs, calls }: History, loads: readonly JudgedLoad[]): Note[] {

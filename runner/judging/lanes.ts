@@ -129,7 +129,7 @@ export function leaderTimeline(milestones: readonly Milestone[], endMs: number):
  */
 export function instanceLives(milestones: readonly Milestone[], plan: Plan | null, endMs: number): InstanceLife[] {
   const zones = new Map(plan?.faults.flatMap(({ targets }) => targets).map(({ name, zone }) => [name, zone]));
-  // EC2 goes on to show what ended long before the run.
+  // EC2 keeps listing instances that ended long before the run.
   const alive = [...instancesSeen(milestones, endMs).values()].filter(({ segments }) => segments.some(({ state }) => state !== 'terminated'));
   return [...Map.groupBy(alive, ({ subject }) => subject)]
     .flatMap(([name, instances]) => {
@@ -172,7 +172,7 @@ function ranAtOnce(segments: InstanceLife['segments']): boolean {
   );
 }
 
-/** EC2 goes on to show a terminated instance for long: its lane ends where the next one's begins. */
+/** EC2 keeps listing a terminated instance for a long time: its lane ends where the next one's begins. */
 function cutTerminated(segments: InstanceLife['segments']): InstanceLife['segments'] {
   return segments.map((one) => {
     if (one.state !== 'terminated') return one;

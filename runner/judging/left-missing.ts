@@ -13,7 +13,7 @@ export function leftMissing(history: History, recoveries: readonly RecoveryFacts
   const { rules, faults, returned, ended } = history;
   if (rules < 2 || faults.length === 0 || ended?.outcome !== 'finished') return [];
   const { toMs } = windowOf(history);
-  // Whoever ends a measurement by hand waits for nothing that others do.
+  // A measurement that is stopped by hand doesn't wait for what others are doing.
   const left = { missing: returned?.missing ?? [], notBack: returned || faults.some(isMeasured) ? [] : notBackOf(recoveries), stillBad: stillBad(history, toMs) };
   const unsteady = ended.because?.code === 'recovery-timeout' ? unsteadyOf(history, toMs) : [];
   if ([...Object.values(left), unsteady].some(({ length }) => length > 0)) return [{ code: 'left-missing', afterMs: toMs, ...left, ...(unsteady.length > 0 && { unsteady }), ...(returned?.absent && { absent: returned.absent }) }];

@@ -2,12 +2,12 @@ import type { Doubt } from './facts/run.ts';
 import { faultBar } from './history.ts';
 import type { FaultHistory, History, ProbeHistory } from './run-history.ts';
 
-/** They ask neither the service nor what firedrill has hit, but somebody to whom it matters what became of it. */
+/** These probes ask neither the service nor the target, but something that depends on it. */
 const witnesses: readonly string[] = ['cloudwatch', 'consumer-lag', 'datadog', 'prometheus'];
 
 type Notice = NonNullable<FaultHistory['noticed']>;
 
-/** With what was noticed of faults that nobody can see by themselves. Runs from before that was asked for stay as they are. */
+/** Adds what was noticed of faults that can't be observed directly. Runs from before this check are left as they are. */
 export function withNotices(history: History): History {
   if (history.rules < 2) return history;
   const faults = history.faults.map((fault) => {
@@ -17,7 +17,7 @@ export function withNotices(history: History): History {
   return { ...history, faults };
 }
 
-/** The faults that nobody has seen to reach what they were to hit: they prove nothing. */
+/** The faults that weren't seen to reach their targets: they prove nothing. */
 export function unnoticed(history: History): Doubt[] {
   if (history.rules < 2) return [];
   return history.faults.flatMap((fault): Doubt[] => {

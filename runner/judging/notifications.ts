@@ -2,13 +2,13 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Entry } from '../journal/index.ts';
 import type { Note, RunFacts } from './judged-run.ts';
 
-/** That somebody was not told, for the reader of a report; undefined for a message that was delivered. */
+/** A note for the report that a message wasn't delivered; undefined if it was. */
 export function undelivered({ to, about, outcome }: Pick<Extract<Entry, { type: 'notification' }>, 'to' | 'about' | 'outcome'>, atMs: number): Note | undefined {
   return outcome === 'delivered' ? undefined : { atMs, fact: { code: 'undelivered', to, about, why: outcome } };
 }
 
 /**
- * A run with what became of the messages about its verdict, which are sent once it has been judged. Who is told is no part of a
+ * Adds the delivery results of the verdict's notifications, which are sent after judging. They aren't part of the
  * verdict, so nothing else changes.
  *
  * @param entries of its journal: the first, and its notifications

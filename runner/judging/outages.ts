@@ -27,7 +27,7 @@ export interface Asking {
   readonly mostSilent?: number;
   /** What questions have told beside their answers, by their starts; of most there is nothing. */
   readonly told?: ReadonlyMap<number, Told>;
-  /** What is watched is not what is asked: only what is said to be bad is an outage, and not that it is said late. */
+  /** The probe watches something other than what it asks: only bad answers are an outage, late ones aren't. */
   readonly indirect?: boolean;
 }
 
@@ -75,7 +75,7 @@ export function findOutages(observations: ObservationColumns | readonly Observat
     while (next < asked.size && asked.start[next]! <= lastStart) next++;
     if (lastAt !== undefined && firstAt !== undefined) {
       if (asked.end[firstAt]! - asked.end[lastAt]! <= everyMs / 2) continue;
-      // Too short whatever is usual: `from` is no earlier than the start of the last good question. What is usual takes long to tell.
+      // Too short whatever the usual latency, which is slow to compute: `from` is no earlier than the start of the last good question.
       if (asked.end[firstAt]! - lastStart <= 2 * everyMs) continue;
     }
 
@@ -83,7 +83,7 @@ export function findOutages(observations: ObservationColumns | readonly Observat
     const first = firstAt === undefined ? undefined : asked.at(firstAt);
     const usual = usualBefore(index);
     const cameMs = last && last.end - (told.get(last.start)?.unreadMs ?? 0);
-    // What is told of something else may have been so at any time since the question.
+    // An indirect answer may describe any moment since the question.
     const from = cameMs === undefined ? asked.start[0] : Math.max(lastStart, indirect ? lastStart : cameMs - usual.sure);
     if (from === undefined) break;
     if (first && first.end - from <= 2 * everyMs) continue;

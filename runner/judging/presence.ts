@@ -10,7 +10,7 @@ export interface Stall {
 /** How long it takes to read an answer that has come, while nothing is in the way. */
 export const readMs = 0.5;
 
-/** When the harness was there to see: it stalls now and then, and an answer waits unread meanwhile. */
+/** When the harness was running: it stalls now and then, and answers wait unread meanwhile. */
 export interface Presence {
   /** When a question that was asked at `start` was surely on its way: at once, or after the stall that followed. */
   sent(start: number): number;

@@ -3,7 +3,7 @@ import { noLimit, readHistory, type RecordedHistory } from '../consistency/index
 import { ExpectedError } from '../core/index.ts';
 import type { History } from './run-history.ts';
 
-/** The histories beside a run's journal that it says are whole, by their probes. One that isn't there, or not so, says why. */
+/** The histories that a run's journal lists as complete, by probe. One that is missing or doesn't match comes with the reason. */
 export async function recordedHistories(folder: string, { recorded }: Pick<History, 'recorded'>): Promise<ReadonlyMap<string, RecordedHistory>> {
   const found = new Map<string, RecordedHistory>();
   for (const { probe, file, lines } of recorded) found.set(probe, await readRecorded(join(folder, file), lines));

@@ -76,7 +76,7 @@ export interface FaultHistory {
   readonly sightings: { readonly id: string; readonly took: boolean; readonly says: string; readonly partly: boolean; readonly mayMiss: boolean; readonly exitCode?: number | undefined; readonly at: Bar }[];
   /** Of a fault that nobody can see by itself: who noticed it, and when. */
   readonly noticed?: { readonly by: Noticed; readonly at: Bar };
-  /** What of it others had ended before it was undone, and when. */
+  /** The targets on which others ended it before it was undone, and when. */
   readonly over: { readonly id: string; readonly says: string; readonly at: Bar }[];
 }
 

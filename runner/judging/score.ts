@@ -2,7 +2,7 @@ import type { ScoreFacts, SloFacts, VerdictValue } from './judged-run.ts';
 
 type Scored = Pick<SloFacts, 'name' | 'verdict' | 'used'>;
 
-/** What is missed by more than all of the limit is not told apart. */
+/** Misses by more than the whole limit all score the same. */
 const lowest = -1;
 
 /**
@@ -27,7 +27,7 @@ function isUnknown({ verdict, used }: Scored): boolean {
 
 interface Margin {
   readonly slo: string;
-  /** Of the limit, what is left. */
+  /** The share of the limit that is left. */
   readonly value: number;
 }
 

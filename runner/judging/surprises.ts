@@ -4,7 +4,7 @@ import type { SloFacts } from './judged-run.ts';
 
 /** How an SLO differs from what was expected of it, if it does. */
 export function surpriseOf(slo: SloFacts, expected: Expectation): Surprise | undefined {
-  // What nobody knows surprises nobody.
+  // An unknown result is no surprise.
   if (slo.verdict === 'inconclusive') return undefined;
   if (expected.verdict !== undefined && expected.verdict !== slo.verdict) return { code: 'verdict' };
   for (const { of, minMs, maxMs } of expected.times ?? []) {

@@ -3,7 +3,7 @@ import type { Detail } from '../journal/index.ts';
 import type { Observation } from './observation-columns.ts';
 import { readMs, type Presence } from './presence.ts';
 
-/** What is told of a question beside its answer, as the details of an observation; milliseconds. */
+/** Extra details of a question, recorded with its observation; milliseconds. */
 export interface Told {
   /** How long after its start it had reached every member of a cluster: from then on it is the service that doesn't answer. */
   readonly reachedMs?: number | undefined;
@@ -47,7 +47,7 @@ export function silentSince({ end }: Observation, reached: number, { first, usua
 
 /** Until when it surely was silent, as the first good answer tells; -Infinity where that doesn't. */
 export function silentUntil({ start, end }: Observation, { writtenMs = 0, silentMs = -Infinity, lookedMs = -Infinity, unreadMs = 0 }: Told, { likely }: UsualLatency): number {
-  // What it has kept waiting it answers when it is back: it wasn't when the harness last looked.
+  // A service answers waiting requests once it is back, so it wasn't back when the harness last looked.
   const looked = Math.min(start + lookedMs, end - unreadMs);
   const kept = looked - (start + writtenMs) >= likely ? looked - likely : -Infinity;
   // What it had been asked before that write is lost, as it has answered that one first: it wasn't back then either.

@@ -8,7 +8,7 @@ export function negligibleMs(lengthMs: number, toleratedMs: number): number {
 }
 
 /**
- * Takes nothing for down that nobody has seen: where nothing is known between two refusals, the service may have been back. Such an
+ * Counts only downtime that was observed: where nothing is known between two refusals, the service may have been back. Such an
  * outage was at least as long as the longest part of it that was seen.
  *
  * @param observations those that the outages were found in

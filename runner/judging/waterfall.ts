@@ -24,7 +24,7 @@ export function waterfall(input: WaterfallInput): RecoveryFacts[] {
     .flatMap((fault) => fault.targets.filter(comesBack).map((target) => recoveryOf(target, fault, input)));
 }
 
-/** A workload is not lost, and a node that is only drained neither: what there is to tell is told of their pods. */
+/** Neither a workload nor a drained node is lost: their pods have the waterfalls. */
 function comesBack({ kind }: Target): boolean {
   return kind === 'instance' || kind === 'pod';
 }

@@ -11,15 +11,15 @@ export interface ComparisonOptions {
 type Bodies = readonly [first: string, copy: string];
 
 const mostTold = 5;
-/** Of a body that differs, this many characters are shown, and so many of them before the difference. */
+/** How many characters of a differing body are shown, and how many of them come before the difference. */
 const shown = { all: 40, before: 8 } as const;
 
 /** Compares the answers to requests with those to their copies, in whichever order they come. */
 export class Comparison {
   readonly #options: ComparisonOptions;
-  /** Counted one after another, in the order in which they were heard, however long one takes: the first few are told. */
+  /** Counted in order of arrival, however long one takes: the first few are recorded. */
   #counted = Promise.resolve();
-  /** Those of which the other one is under way: no more than can be within a deadline. */
+  /** Answers whose counterpart is still in flight; the deadline bounds their number. */
   readonly #waiting = new Map<number, { readonly of: 'first' | 'copy'; readonly answer: HeardAnswer | undefined }>();
   #same = 0;
   #different = 0;
@@ -90,7 +90,7 @@ export class Comparison {
     return first === undefined || copy === undefined ? undefined : [first, copy];
   }
 
-  /** Secrets are taken out of the whole bodies first: of a part of one nobody could tell that it is one. */
+  /** Secrets are masked in the whole bodies first: a fragment of one couldn't be recognised. */
   async #whatDiffers(bodies: Bodies): Promise<string> {
     const { mask } = this.#options;
     const masked = await this.#normalised([mask.text(bodies[0]), mask.text(bodies[1])]);

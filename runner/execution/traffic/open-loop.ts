@@ -19,9 +19,9 @@ export interface OpenLoopOptions {
   record(window: RequestWindow): void;
   /** The harness itself stalled from `fromMs` to `toMs`: requests that were due then were not sent. */
   blind(fromMs: number, toMs: number): void;
-  /** Is told how late each request was sent, in milliseconds; less than 0 when it was sent early. */
+  /** Called with how late each request was sent, in milliseconds; negative if it was early. */
   sent?(lateMs: number): void;
-  /** Is told what became of each request, by its number in the order in which they are due; its answer when it came in time. */
+  /** Called with each request's outcome, by its number in due order, and its answer if that came in time. */
   settled?(n: number, outcome: Outcome, answer?: HeardAnswer): void;
 }
 
@@ -37,10 +37,10 @@ interface Request {
   unheard: boolean;
 }
 
-/** A request that is late by more is not sent any more: what came of it would say more of the harness than of the service. */
+/** A request that is later than this is dropped: its result would say more about the harness than about the service. */
 export const tooLateMs = 50;
 /**
- * Requests that are due within so much before and after one moment are sent in that moment: to wake up for each costs a third of
+ * Requests due within this much of a moment are sent together: waking up for each costs a third of
  * what it takes to send it.
  */
 const togetherMs = 1;
@@ -63,7 +63,7 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
   // In the order of sending, which is that of the deadlines too: one timer, for the first of them, serves all.
   const inFlight = new Set<Request>();
   const open = new Set<OpenWindow>();
-  /** Answers that came, and of which it isn't known yet whether they are right. */
+  /** Answers that have arrived and are still being checked. */
   const thinking = new Set<Promise<void>>();
   let current = new OpenWindow(startAtMs, startAtMs + windowMs);
   open.add(current);
@@ -139,7 +139,7 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
     if (request.window !== current) closeIfSettled(request.window);
   }
 
-  /** An answer that was read long after its deadline came in time or not: the harness was not there to see. */
+  /** An answer read long after its deadline may or may not have come in time: the harness was stalled. */
   function inTime(outcome: Outcome, lateMs: number): Outcome {
     if (outcome !== 'ok' || lateMs <= 0) return outcome;
     return lateMs > lateDeadlineMs ? 'unknown' : 'timeout';

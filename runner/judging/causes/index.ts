@@ -9,8 +9,8 @@ import { troubleOf, type CauseInput, type FindCause } from './trouble.ts';
 import { volumeGone } from './volumes.ts';
 
 /**
- * All kinds of causes. The first that is found is told: what says most of the very thing that an SLO is about, then what that
- * stands on, as there is no disk without a machine, and no member without a disk.
+ * All kinds of causes; the first found is reported. Those closest to the SLO's subject come first, then what that
+ * depends on, as there is no disk without a machine, and no member without a disk.
  */
 const causes: readonly FindCause[] = [memberLied, alarmRaised, podWaits, launchRefused, machineGone, volumeGone, stillCutOff, memberDown, stuck, tooLate];
 

@@ -1,6 +1,6 @@
 import { eachHeldUp, isOfMachines, type FindCause } from './trouble.ts';
 
-/** Nothing says why it goes no further: then how far it came. */
+/** Nothing explains why it is stuck, so this says how far it got. */
 export const stuck: FindCause = (trouble) => {
   if (isOfMachines(trouble.probe.kind)) return undefined;
   const found = eachHeldUp(trouble, ({ target, fault }) => {

@@ -1,7 +1,7 @@
 import type { Milestone } from '../../journal/index.ts';
 import { eachHeldUp, isOfMachines, type FindCause, type Missed } from './trouble.ts';
 
-/** What was cut off and is so still, though its undo was verified: AWS shows the rules as they were, and packets go by others. */
+/** What is still cut off although its undo was verified: AWS shows the original rules, but packets follow others. */
 export const stillCutOff: FindCause = (trouble) => {
   if (isOfMachines(trouble.probe.kind)) return undefined;
   const found = eachHeldUp(trouble, ({ target, fault, news }) => {
@@ -15,7 +15,7 @@ export const stillCutOff: FindCause = (trouble) => {
   return { code: 'still-cut-off', ...found.who, fault: found.what, ...(zone !== undefined && { zone }) };
 };
 
-/** Who refuses a connection has been reached. */
+/** A refused connection means that the host was reached. */
 function isSilent({ facet, state, detail }: Milestone): boolean {
   if (facet === 'member') return state === 'down' && detail?.['why'] !== 'connection refused';
   return facet === 'door' ? state === 'closed' : state === 'not ready';

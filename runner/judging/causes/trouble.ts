@@ -33,10 +33,10 @@ export interface Missed {
   readonly news: readonly Milestone[];
 }
 
-/** Finds one kind of cause; undefined where it was not that. */
+/** Finds one kind of cause; undefined if it doesn't apply. */
 export type FindCause = (trouble: Trouble) => Cause | undefined;
 
-/** What held one of the missed up. */
+/** What delayed one of the missing targets. */
 export interface Holdup<What> {
   /** Plain data, which may be the same for several. */
   readonly what: What;
@@ -44,7 +44,7 @@ export interface Holdup<What> {
   readonly overMs?: number | undefined;
 }
 
-/** Something that can be well only with a majority of etcd's voters; all others of etcd's probes ask for every one. */
+/** Needs a majority of etcd's voters; all other etcd probes need every one. */
 const wantsMajority = new Set(['etcd-write', 'etcd-quorum', 'etcd-durability', 'kube-api']);
 
 export function troubleOf(slo: SloFacts, probe: ProbeHistory, input: CauseInput): Trouble {
@@ -82,13 +82,13 @@ export function concerns({ name, kind }: ProbeHistory, target: Target, { started
   return target.node !== undefined || (target.kind !== 'instance' && target.kind !== 'member');
 }
 
-/** Probes that ask AWS alone: whatever runs on the machines is nothing to them. */
+/** Probes that only ask AWS: they don't see what runs on the machines. */
 export function isOfMachines(kind: string): boolean {
   return kind === 'asg-capacity' || kind === 'instances-running' || kind === 'volumes-attached';
 }
 
 /**
- * What held the missed up, each by its own story. Only what was over when the trouble was, or was never over like the trouble,
+ * What delayed each of the missing targets. Only something that ended when the trouble did, or like the trouble never ended,
  * can have been its cause; and where a majority is enough, only what cost it.
  *
  * @returns the largest group that was held up alike

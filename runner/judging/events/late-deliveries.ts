@@ -10,7 +10,7 @@ interface Wait extends Silence {
 }
 
 /**
- * Delivery is said to be bad once an event is overdue, and has been down since that event should have come: its outages begin there. A wait that was not
+ * Delivery is reported bad once an event is overdue, but the outage began when that event should have come. A wait that was not
  * overdue is no outage, but hides one that may have been as long.
  */
 export function withLateDeliveries(probe: ProbeHistory, events: EventHistory | undefined): ProbeHistory {

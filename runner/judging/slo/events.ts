@@ -57,7 +57,7 @@ function noneOf(numbers: readonly number[], input: SloInput): Pick<Reading, 'use
   return { used: 1 + numbers.length, broken: { code: 'event', n, sentMs, ...(hit && { hit }) } };
 }
 
-/** Who was hit first while the event was on its way, or else last before it was sent: a consumer or a broker that may have had it in hand. */
+/** The first target hit while the event was in flight, or else the last before it was sent: a consumer or broker that may have held it. */
 function whoWasHit({ events, faults }: SloInput, sentMs: number): { targets: string[]; atMs: number } | undefined {
   const goneMs = sentMs + (events!.ended?.lostMs ?? 0);
   const hits = faults.flatMap((fault) => fault.targets.map((target) => ({ target, atMs: hitBar(fault, target).min }))).filter(({ atMs }) => atMs <= goneMs);

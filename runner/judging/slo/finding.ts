@@ -53,7 +53,7 @@ export function atLeast(measured: Bar, limit: number): VerdictValue {
   return measured.max < limit ? 'broken' : 'inconclusive';
 }
 
-/** How much of a limit was used up; a limit of nothing is used up by anything. */
+/** How much of a limit was used; anything at all exceeds a limit of zero. */
 export function usedOf(value: number, limit: number): number {
   if (limit > 0) return value / limit;
   return value > 0 ? 2 : 0;
@@ -111,8 +111,8 @@ export function unheardOf(probe: ProbeHistory, window: Window): string[] {
 }
 
 /**
- * The longest stretch without anything known that is still no lack of data: a question may take as long as its deadline
- * to be told, and one that is missing here or there hides nothing that could be seen otherwise.
+ * The longest gap that doesn't count as missing data: a question may take up to its deadline
+ * to settle, and an occasional missing one hides nothing that could otherwise be seen.
  *
  * @param limitMs of the SLO, where it has one: what lasts longer may hide all that breaks it
  */

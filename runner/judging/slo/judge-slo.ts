@@ -45,7 +45,7 @@ export function judgeSlo({ window, ...input }: Omit<SloInput, 'window'> & { read
   return { ...about, ...(down ? notMeasured(down) : (isWall ? judgeWall : judges[form])({ ...input, window })), part: window };
 }
 
-/** What was down before others began is no work of theirs. */
+/** What was down before others began isn't their doing. */
 function downBefore({ streams }: ProbeHistory): SloBasis | undefined {
   return streams.flatMap(({ name, outages }) => outages.filter(({ start, end }) => start.max < 0 && (end?.min ?? Infinity) > 0).map(({ why }): SloBasis => ({ code: 'down-before', stream: name, why })))[0];
 }

@@ -12,7 +12,7 @@ const quantiles = { p50: 0.5, p99: 0.99, 'p99.9': 0.999, max: 1 } as const;
 
 /**
  * `latency`: of the good answers in the window. Unknown answers, and those to questions that were not asked for longer than the
- * objective, may have been any fast or slow, and an answer that came while the harness stalled may have lain unread: all make the error bar.
+ * objective, may have had any latency, and an answer that came while the harness stalled may have waited unread: all widen the error bar.
  */
 export function judgeLatency(input: SloInput): Finding {
   const { slo, probe, window } = input;
@@ -69,7 +69,7 @@ function ofAnswers({ probe, window, blind }: SloInput): Told | undefined {
 
 /**
  * Of a probe that counts requests: from when each was due. By as much as the harness was late with sending, the service may
- * have been quicker; requests of which nothing is known may have been any fast or slow.
+ * have been quicker; requests with an unknown outcome may have had any latency.
  */
 function ofRequests(probe: ProbeHistory, window: Window): Told | undefined {
   const latencies = new Latencies();

@@ -9,7 +9,7 @@ import { atMost, countOutages, eachInWindow, endsUnknown, gapIn, isCertain, isKn
 /**
  * `longestOutage`: the longest outage that overlaps the window; with several streams, of the worst one. It can't have
  * been longer than the longest stretch without a good answer, whatever the reason for that: this is the upper end of the
- * error bar, so what is not known is never taken for well. The bar that decides is the one that is told.
+ * error bar, so a gap in the data never counts as uptime. The report shows the same bar that decides.
  */
 export function judgeLongestOutage({ slo, probe, window, blind }: SloInput): Finding {
   const limit = slo.longestOutage!;
@@ -55,11 +55,11 @@ function measureOf({ stream, probe, window, limit, blind }: Pick<SloInput, 'prob
   const silence = silences.reduce<Silence | undefined>((a, b) => (a && a.to - a.from >= b.to - b.from ? a : b), undefined);
   const silentMs = silence ? silence.to - silence.from : 0;
   const certainMs = longest?.length.min ?? 0;
-  // Of what was silent as the run ended nobody knows how long it went on.
+  // If it was still silent when the run ended, the outage's length is unknown.
   const isOpen = silences.some(({ to }) => to === window.toMs) && endsUnknown(stream, probe, window);
   const unseenMs = isOpen ? Infinity : Math.max(silentMs, 2 * intervalMs(stream, probe)) + (probe.delayMs ?? 0);
   const known = isKnown(stream, window);
-  // Between two refusals that nobody was there to see apart, the service may have been back.
+  // Between two refusals with a gap in the data, the service may have been back.
   const seenMs = longest ? Math.min(certainMs, wholeMs(longest) - unseenOf(longest, blind)) : 0;
   const verdict = known ? atMost({ min: seenMs, max: Math.max(widest?.length.max ?? 0, unseenMs) }, limit) : 'inconclusive';
   const base = { stream, isKnown: known, outages, verdict };

@@ -4,7 +4,7 @@ import type { RecoveryFacts, SloFacts } from '../judged-run.ts';
 import type { History, ProbeHistory } from '../run-history.ts';
 import { atMost, timeOf, usedOf } from './finding.ts';
 
-/** By kind of probe: the steps with which a thing is back that it counts. Until then it is short of one, where it wants them all. */
+/** By kind of probe: the steps at which something it counts is back. Until then, a probe that needs all of them is one short. */
 const backWith: Readonly<Record<string, readonly string[]>> = {
   'pods-ready': ['ready'],
   'workload-available': ['ready'],
@@ -13,7 +13,7 @@ const backWith: Readonly<Record<string, readonly string[]>> = {
   'asg-capacity': ['new instance running'],
   'etcd-members': ['member caught up'],
 };
-/** What else in a selection says who is meant can't be told of a target. */
+/** Other keys of a selection can't be matched against a target. */
 const comparable = new Set(['role', 'namespace', 'owner']);
 
 interface Away {
@@ -22,8 +22,8 @@ interface Away {
 }
 
 /**
- * An SLO on how long something was away can't say better than the recovery table, where both are about the same things: control planes may tell
- * late that something has gone. What the table says more is in the error bar then, and decides.
+ * An SLO on downtime can't be better than the recovery table if both cover the same things: control planes may report
+ * a loss late. The table's extra time then goes into the error bar, and decides.
  */
 export function noBetterThanTable(slo: SloFacts, probe: ProbeHistory | undefined, history: History, recoveries: readonly RecoveryFacts[]): SloFacts {
   const limitMs = slo.slo.longestOutage ?? slo.slo.recoversWithin;
@@ -48,7 +48,7 @@ function wereAsked({ name }: ProbeHistory, { asked }: History): boolean {
   return workloads.length > 0 && workloads.every(({ way }) => way !== undefined);
 }
 
-/** For how long each thing was away that a probe counts; nothing where it does with fewer. */
+/** How long each thing that a probe counts was down; empty if the probe accepts fewer than all. */
 function awayIn(probe: ProbeHistory, history: History, recoveries: readonly RecoveryFacts[]): Away[] {
   const spec = history.started.scenario.probes[probe.name];
   const steps = backWith[probe.kind];

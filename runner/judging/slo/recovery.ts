@@ -11,7 +11,7 @@ export interface Recovered {
   /** When, on the run's time; `max` is infinite when it had not by the end. Where nothing was wrong, the window's beginning. */
   readonly at: Bar;
   readonly wasBad: boolean;
-  /** Bad was the last answer that there could be. */
+  /** The last possible answer was bad. */
   readonly endsBad: boolean;
   /** And it can't become good again, however long one waits. */
   readonly isLost?: boolean;
@@ -171,7 +171,7 @@ function lastReturn({ answers, stream, window, stableForMs, isWrong, isLong }: S
       [lastWrong, arrival, lasted] = [one, undefined, false];
       continue;
     }
-    // Who was asked later may have answered earlier.
+    // A later question may have been answered earlier.
     if (arrival !== undefined) arrival = Math.min(arrival, one.end);
     else arrival = lastWrong ? Math.min(one.end, endOfOutage(lastWrong, stream)) : one.start;
     lasted ||= one.end - arrival >= stableForMs - roundedMs;
@@ -180,7 +180,7 @@ function lastReturn({ answers, stream, window, stableForMs, isWrong, isLong }: S
     before = undefined;
   }
   const last = answers.at(-1)!;
-  // It was back until the next fault began; what one missing answer just before that would have said is no matter.
+  // It was back until the next fault began; one missing answer just before that doesn't matter.
   if (before && window.isCut && last === lastWrong && last.value === 'unknown') {
     ({ lastWrong, arrival, passing } = before);
     lasted = true;

@@ -3,7 +3,7 @@ import { eachInWindow, endsUnknown, notMeasured, undecided, type Finding, type S
 
 /**
  * A wall of the environment: one connection that gets through breaks it. A drill may well have taken the machines from which it is
- * tried: that nobody could look for a while is told and no more, as long as somebody has looked after the fault, and up to the end.
+ * tested: a gap in the checks is only reported, provided that the wall was checked after the fault and up to the end.
  */
 export function judgeWall({ probe, window }: SloInput): Finding {
   const [stream] = probe.streams;

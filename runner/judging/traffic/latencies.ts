@@ -1,7 +1,7 @@
 import { build, decodeFromCompressedBase64, encodeIntoCompressedBase64, type JsHistogram } from 'hdr-histogram-js';
 import { ExpectedError, messageOf, type Bar, type LatencySummary } from '../../core/index.ts';
 
-/** What is told apart: one part in a thousand, from a microsecond to an hour. */
+/** The resolution: one part in a thousand, from a microsecond to an hour. */
 const shape = { lowestDiscernibleValue: 1, highestTrackableValue: 3_600_000_000, numberOfSignificantValueDigits: 3, bitBucketSize: 32, useWebAssembly: false } as const;
 const usPerMs = 1_000;
 
@@ -30,7 +30,7 @@ export function latencyEncoder(): LatencyEncoder {
 /** Latencies of any number of requests, in a space that does not grow with them. Milliseconds. */
 export class Latencies {
   readonly #histogram = build(shape) as JsHistogram;
-  /** The most that the harness was late with any of them: so much of it is not the service's. */
+  /** The most that the harness was late with any of them: that much may not be the service's fault. */
   lateMs = 0;
 
   get count(): number {

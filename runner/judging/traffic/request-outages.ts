@@ -64,7 +64,7 @@ function outageOf(windows: readonly ValuedWindow[], first: number, last: number,
   const usual = usualBefore(windows, first);
   const silence = due?.sentMs === undefined ? undefined : silenceBefore(due, windows.slice(last), usual.sureMs + spacingMs);
   const after = silence?.first ?? due;
-  // It may have been sent late, and met only then what it met.
+  // It may have been sent late, and only then have run into the failure.
   const answeredByMs = begins.firstMs + windows[first]!.window.lateMs + usual.sureMs;
   const from = beforeMs ?? begins.firstMs;
   const start: Bar = { min: from, max: Math.max(from, Math.min(begins.settledMs, answeredByMs, after?.answeredMs ?? Infinity)) };

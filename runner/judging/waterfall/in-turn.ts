@@ -9,8 +9,8 @@ export interface Lost {
 }
 
 /**
- * Gives each that was lost the first newcomer that fits and came after it, in the order in which they were lost. Who came
- * for whom nobody says; this is the order in which the waits were over.
+ * Gives each that was lost the first newcomer that fits and came after it, in the order in which they were lost. Nothing records
+ * which replaced which; this is the order in which the waits ended.
  *
  * @param newcomers by time
  * @returns by the key of what was lost

@@ -14,7 +14,7 @@ export function restartSteps(own: readonly Milestone[], begun: Bar): Step[] {
   const since = down < 0 ? [] : states.slice(down + 1);
   const back = since.findIndex(({ state }) => state === 'up');
   const caughtUp = since[back];
-  // A process may start and end a few times: the start that counts is the one that it stayed from.
+  // A process may restart a few times: the start that counts is the one after which it stayed up.
   const after = since.slice(0, back < 0 ? undefined : back + 1);
   const stays = after.slice(after.findLastIndex(({ state }) => state === 'down') + 1);
   const started = stays[0];
@@ -25,7 +25,7 @@ export function restartSteps(own: readonly Milestone[], begun: Bar): Step[] {
 }
 
 /**
- * How an etcd member came back that had lived on, cut off: it was down for who talked to it, or shut to new connections.
+ * How an etcd member came back that was alive but cut off: unreachable for its clients, or closed to new connections.
  *
  * @param own the member's milestones from the fault on
  */
@@ -34,7 +34,7 @@ export function reunionSteps(own: readonly Milestone[], begun: Bar): Step[] {
   const door = stretch(own, 'door', ['closed'], 'open');
   const lost = earlier(member.lost, door.lost);
   if (!lost) return [{ step: 'member unreachable', at: null, source: 'etcd', remark: { code: 'never-unreachable' } }];
-  // Who was silent and answers again is reached, also while it still lacks entries.
+  // A member that answers again is reachable, even while it is still catching up.
   const answers = member.lost?.state === 'down' ? own.find(({ facet, state, seen }) => facet === 'member' && (state === 'up' || state === 'behind') && seen >= member.lost!.seen) : member.back;
   const open = [...(member.lost ? [answers] : []), ...(door.lost ? [door.back] : [])];
   const back = open.includes(undefined) ? undefined : open.reduce((a, b) => (b!.seen > a!.seen ? b : a));
@@ -45,7 +45,7 @@ export function reunionSteps(own: readonly Milestone[], begun: Bar): Step[] {
   return [...steps, { step: 'member caught up', at, source: 'etcd', remark: back ? { code: 'kept-peers' } : notSeen }];
 }
 
-/** With its own last word, if it had one. */
+/** With the reason it gave, if any. */
 function notBack(own: readonly Milestone[]): Step {
   const last = own.findLast(({ facet }) => facet === 'member');
   const why = last?.state === 'down' ? last.detail?.['why'] : undefined;

@@ -4,7 +4,7 @@ import type { Remark } from '../facts/run.ts';
 import type { RecoveryFacts, StepFacts } from '../judged-run.ts';
 import type { History } from '../run-history.ts';
 
-/** A step before it is put into order and told how long it took. */
+/** A step before it is sorted and given its duration. */
 export type Step = Omit<StepFacts, 'tookMs'>;
 
 /** How a target came back, or why it needn't. */
@@ -16,7 +16,7 @@ export interface WayBack {
   readonly notReplaced?: RecoveryFacts['notReplaced'];
 }
 
-/** What steps are told from. */
+/** The data that steps are derived from. */
 export type WaterfallInput = Pick<History, 'started' | 'faults' | 'milestones' | 'probes' | 'phases' | 'endMs' | 'changes'>;
 
 export const notSeen: Remark = { code: 'not-seen' };
