@@ -6,14 +6,14 @@ const columns = ['time', 't_s', 'took_s', 'probe', 'stream', 'value', 'why', 'ph
 
 /**
  * The time series, for spreadsheets and notebooks: one line for each observation, in the order of time, after RFC 4180 with a
- * head line.
+ * header line.
  *
  * - `time` is UTC; `t_s` counts seconds from the first fault, or from the run's start when nothing was broken; `took_s` is
  *   until the answer was there.
  * - `value` is good, bad or unknown. `phase` is that of the run; `faults` are those that were in place or had killed by then.
  * - `ok`, `failed` and `unknown` count the requests of a window; they are empty for single questions.
  *
- * A run whose observations were not kept has the head line alone.
+ * A run whose observations were not kept has only the header line.
  */
 export default defineFormat({
   summary: 'For spreadsheets and notebooks: the time series, one line for each observation.',
@@ -44,7 +44,7 @@ function secondsOf(durationMs: number): string {
   return Number.isFinite(durationMs) ? String(Math.round(durationMs * 1_000) / 1_000_000) : '';
 }
 
-/** When `t` is nothing, in milliseconds since 1970. */
+/** The time of `t` = 0, in milliseconds since 1970. */
 function zeroOf({ run }: JudgedRun): number {
   return run.firstFaultAt === null ? Date.parse(run.startedAt) - run.startMs : Date.parse(run.firstFaultAt);
 }

@@ -17,7 +17,7 @@ export interface Format {
   /** Of the file that the command line writes next to the journal; null for what is only printed. */
   readonly extension: string | null;
   /**
-   * It tells what was observed and not what came of it: such a file may be very large, so the command line writes it only when
+   * It holds observations rather than results: such a file may be very large, so the command line writes it only when
    * it is asked for by name, and hands in a run that has its observations.
    */
   readonly timeSeries?: true;
@@ -26,14 +26,14 @@ export interface Format {
    * the judge can make: unfinished, without a fault, with empty lists, with infinite error bars. Whatever came from the
    * platform or the drill's author (names, reasons, errors) is escaped for the format.
    *
-   * @param style how to set words off, for formats that are printed; plain when left out, ignored by the others
+   * @param style how to highlight words, for formats that are printed; plain when left out, ignored by the others
    */
   render(run: JudgedRun, style?: Style): string;
   /** The same text in pieces, for a format whose text may be longer than fits into memory. */
   lines?(run: JudgedRun): Iterable<string>;
 }
 
-/** Sets words off on a terminal; each takes a text without line breaks and returns it with the same visible width. */
+/** Highlights words on a terminal; each takes a text without line breaks and returns it with the same visible width. */
 export interface Style {
   held(text: string): string;
   broken(text: string): string;

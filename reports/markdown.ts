@@ -16,7 +16,7 @@ import { moment, momentWithError, nothing, utcOf, zeroOf } from './words/times.t
 import { effectInWords, exitMeaning, openFaults, recoverCommand, signs, tally } from './words/verdicts.ts';
 
 /**
- * The whole stays under what a pull request's comment may hold (65 536 characters), whatever it has to tell: each part has
+ * The whole stays under the limit of a pull request comment (65 536 characters), whatever the run: each part has
  * its share in bytes, and what doesn't fit is counted.
  */
 const mostBytes = { warning: 4_000, objectives: 15_000, faults: 11_000, overview: 6_000, waterfalls: 12_000, requests: 3_000, loads: 2_000, changes: 4_000, notes: 3_000, counterexample: 1_500, consistency: 500 };
@@ -27,7 +27,7 @@ export default defineFormat({
   render: (run) => `${fitted(sections(run).filter((section) => section !== '')).join('\n\n')}\n`,
 });
 
-/** Each part has its share, but all together, with every text made of what takes long to escape, may still be too much. */
+/** Each part has its share, but with heavy escaping the total may still be too long. */
 const wholeBytes = 59_000;
 
 /** All sections when they fit; else as many as do, a line that says so, and how to run it again. */

@@ -7,7 +7,7 @@ import { trackedName } from './words/slos.ts';
 /**
  * For monitoring: figures of one run, as OpenMetrics text. A Pushgateway and node_exporter's textfile collector take it as
  * well, which read the older Prometheus text: so every figure is a gauge, a state is one gauge for each value that it can have
- * (1 for the one that it has), and no sample carries a timestamp. What is not known is left out, and never nought.
+ * (1 for the current one), and no sample carries a timestamp. Unknown values are left out, never written as zero.
  *
  * Lengths of time are seconds, an infinite one has not ended; parts are ratios. `margin` is what is left of an SLO's limit.
  */

@@ -22,7 +22,7 @@ const most = { faults: 12, recoveries: 12, requests: 12, slos: 40, notes: 5, ope
 /** The widest that a column of the verdict table gets, in characters. */
 const widest = 60;
 
-/** Before the verdict table stands what came of each SLO. */
+/** Each SLO's result comes before the verdict table. */
 const signWidth = 18;
 
 export default defineFormat({
@@ -133,7 +133,7 @@ function consistency(run: JudgedRun, style: Style): string[] {
   return [style.strong('Consistency'), ...counterexample, ...sentences(lines, style)];
 }
 
-/** What nobody expected is what drills are run for: it stands right above the verdicts. */
+/** Surprises are what drills are run for, so they go right above the verdicts. */
 function surprises(run: JudgedRun, style: Style): string[] {
   const rows = run.slos.flatMap(({ name, surprise }) => (surprise === undefined ? [] : [[visible(name), visible(surprise)]]));
   return rows.length === 0 ? [] : [style.strong('Surprises'), ...indented(rows, style)];

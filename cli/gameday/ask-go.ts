@@ -8,7 +8,7 @@ export interface AskGoInput {
   readonly conversation: Conversation;
   readonly interrupt: AbortSignal;
   readonly unattended: boolean;
-  /** Who leads: the keys speak for them. */
+  /** The lead, to whom key presses are attributed. */
   readonly lead: string;
   /** What it is about; null for the day as a whole. */
   readonly step: number | null;
@@ -29,7 +29,7 @@ export class NobodyThere extends Error {
 }
 
 /**
- * Asks go or no-go, and who says so: each answer is written down with its name and its time as it comes. Somebody has to answer,
+ * Asks for go or no-go, and who says so: each answer is recorded at once with its name and time. Somebody has to answer,
  * and one no-go is a no-go.
  *
  * @returns whether it is a go; undefined when a key has settled it
@@ -76,7 +76,7 @@ async function nextAnswer(isFirst: boolean, { conversation, interrupt, lead, key
     if (pressed?.key === 'go' || pressed?.key === 'no-go') return { who: lead, go: pressed.key === 'go', why: pressed.text, isLast: true };
     if (pressed) {
       if (await onKey(pressed)) return 'settled';
-      // After a pause the question is far up.
+      // After a pause the question has scrolled away.
       if (pressed.key === 'pause') conversation.say(`\n${text}\n${keysText(['go', 'no-go', ...keys])}`);
       continue;
     }

@@ -5,7 +5,7 @@ import { wholeNumber } from '../whole-number.ts';
 /**
  * `firedrill gameday …`. Loads what a command needs when it runs.
  *
- * @param ends is told the exit code of the command that ran
+ * @param ends called with the exit code of the command that ran
  */
 export function gamedayCommand(ends: (exitCode: number) => void): Command {
   const gameday = new Command('gameday').description('drills with people watching (game days), and on a schedule').exitOverride();

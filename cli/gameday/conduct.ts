@@ -12,10 +12,10 @@ import { restoredSince } from './restored-since.ts';
 import { watchDrill } from './watch-drill.ts';
 
 export interface ConductInput extends PeopleInput {
-  /** Of a day that has started; what it has behind it is not done again. */
+  /** For a resumed day: completed steps aren't repeated. */
   readonly journal: DayJournal;
   readonly drills: DrillRunner;
-  /** What ends a drill from any terminal, and what undoes what this run has left. */
+  /** The commands that stop a drill from any terminal, and that undo what this run has left. */
   readonly stopCommand: string;
   recoverCommand(run: string | null): string;
   /** Called after each step: the report is written then. */
@@ -24,11 +24,11 @@ export interface ConductInput extends PeopleInput {
 
 type End = DayBodies['day.ended'];
 
-/** How often it is looked whether somebody has approved a plan. */
+/** How often to check whether a plan has been approved. */
 const approvalEveryMs = 1_000;
 
 /**
- * Leads through the day, from the announcement to its end, whatever that is. The journal says all of it.
+ * Runs the day from the announcement to its end, however that comes. Everything is recorded in the journal.
  *
  * @throws ExpectedError when the journal can't be written
  */
@@ -161,7 +161,7 @@ class Day {
       return drill.onNoGo === 'end' ? stopped(`no-go for “${drill.title}”, which ends the day`) : undefined;
     }
     if (!(await this.#countDown(step, drill))) return undefined;
-    // The question may have been talked over for long.
+    // The question may have been discussed for a long time.
     if (await this.#isOutside(step, look.takesMs)) return undefined;
 
     await journal.append('drill.begun', { step, plan: look.hash });
@@ -231,20 +231,20 @@ class Day {
     }
   }
 
-  /** A drill that was under way when the day was killed: its own journal says what came of it. */
+  /** A drill that was running when the day was killed: its own journal has the outcome. */
   async #cutOff(step: number, runId: string | null): Promise<string> {
     const run = runId === null ? null : await this.#input.drills.judged(runId);
     return this.#conclude(step, { code: run?.ended ? run.verdict.exitCode : null, signal: null, said: [killedMeanwhile], run }, runId);
   }
 
-  /** Writes down how a drill ended, and says what to do where something may be left. Returns it in a sentence without its stop. */
+  /** Records how a drill ended, and says what to do if something may be left. Returns the outcome as a sentence without a full stop. */
   async #conclude(step: number, end: Omit<DayBodies['drill.ended'], 'step'>, run: string | null): Promise<string> {
     const { journal, conversation, recoverCommand } = this.#input;
     await journal.append('drill.ended', { step, ...end });
     const { title } = this.#started.steps[step] as PlannedDrill;
     const told = drillEndLine(title, end);
     conversation.say(told);
-    // Its journal is there before anything is broken.
+    // Its journal exists before anything is broken.
     const mayBeLeft = end.run ? end.run.open.length > 0 : end.code === null && run !== null;
     if (mayBeLeft) conversation.say(`Something may still be broken. Undo it, and check by hand: ${recoverCommand(run)}`);
     return told;

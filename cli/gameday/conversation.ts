@@ -4,9 +4,9 @@ import type { Clock } from '../../runner/core/index.ts';
 import { cut } from '../live/board.ts';
 import { visibleLines } from '../visible-lines.ts';
 
-/** The people of a day, as far as the program is concerned: they read, answer, and type notes. */
+/** The participants, as the program sees them: they read, answer, and type notes. */
 export interface Conversation {
-  /** Shows lines. What stands in them may come from the platform. */
+  /** Shows lines, which may contain text from the platform. */
   say(text: string): void;
   /**
    * Asks for a line.
@@ -15,11 +15,11 @@ export interface Conversation {
    * @throws the reason of `stop` when that aborts first
    */
   ask(prompt: string, stop: AbortSignal): Promise<string | null>;
-  /** What stands before the line that is typed while nothing is asked. */
+  /** The prompt shown while no question is open. */
   prompt(text: string): void;
   /** Keeps a line above the one that is typed, and asks for it again each second; null for none. */
   status(line: (() => string) | null): void;
-  /** Who is told of lines that are typed while nothing is asked. */
+  /** Sets the listener for lines typed while no question is open. */
   onLine(listener: (line: string) => void): void;
   close(): void;
 }
@@ -39,9 +39,9 @@ export function monologue(output: NodeJS.WritableStream): Conversation {
 const everyMs = 1_000;
 
 /**
- * On a terminal. What is said goes above the line that is being typed, which stays as it is.
+ * On a terminal. Output goes above the line being typed, which is left intact.
  *
- * @param interrupted told of Ctrl-C: the terminal gives it to this program alone, as a key
+ * @param interrupted called on Ctrl-C, which the terminal passes only to this program, as a key press
  */
 export function onTerminal(input: NodeJS.ReadableStream, output: NodeJS.WritableStream & { readonly columns?: number }, clock: Clock, interrupted: () => void): Conversation {
   const lines = createInterface({ input, output, terminal: true, historySize: 0 });

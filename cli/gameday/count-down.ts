@@ -1,10 +1,10 @@
 import type { Clock } from '../../runner/core/index.ts';
 
-/** Besides each full minute: how many milliseconds before the end it is said. */
+/** Announcements besides each full minute, in milliseconds before the end. */
 const saidMs = [30_000, 10_000, 5_000, 4_000, 3_000, 2_000, 1_000];
 
 /**
- * Counts down, and says how long it still is: at each minute, and each second towards the end.
+ * Counts down, announcing the time left each minute, and each second towards the end.
  *
  * @throws the reason of `stop` when that aborts
  */

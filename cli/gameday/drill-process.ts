@@ -16,7 +16,7 @@ import { terminalColumns } from '../terminal-columns.ts';
 import type { DrillRunner } from './drill-runner.ts';
 
 export interface DrillProcessOptions {
-  /** This very program: Node, and the file that it runs. */
+  /** This program: Node, and the file that it runs. */
   readonly program: readonly string[];
   readonly platform: { readonly env?: string; readonly lab?: string };
   readonly environment: Environment;

@@ -2,7 +2,7 @@ import type { DayRun, PlannedDrill } from '../../runner/campaigns/index.ts';
 import type { Entry } from '../../runner/journal/index.ts';
 import type { ApprovalState } from '../approval/approval-state.ts';
 
-/** What a look at the platform before a drill says. */
+/** The result of checking the platform before a drill. */
 export interface Look {
   /** 0 when the drill may run; otherwise what it would have ended with. */
   readonly code: number;
@@ -10,7 +10,7 @@ export interface Look {
   readonly said: readonly string[];
   /** What would be hit, for people; empty when there is no plan. */
   readonly text: string;
-  /** What this plan is called, so that it and nothing else is run. */
+  /** The plan's id, so that exactly this plan is run. */
   readonly hash: string;
   /** The longest that the drill may take, in milliseconds. */
   readonly takesMs: number;
@@ -21,13 +21,13 @@ export interface DrillEnd {
   /** Null when it was killed. */
   readonly code: number | null;
   readonly signal: string | null;
-  /** What it said on standard error, its last lines. */
+  /** The last lines of its standard error. */
   readonly said: readonly string[];
   /** Its run, judged from its own journal; null when it had none. */
   readonly run: DayRun | null;
 }
 
-/** What a drill tells while it runs. */
+/** What a drill reports while it runs. */
 export interface DrillEvents {
   onEntry(entry: Entry): void;
   /** A line of standard error. */
@@ -38,9 +38,9 @@ export interface DrillEvents {
 export interface DrillRunner {
   /** Touches nothing. @throws the reason of `stop` when that aborts */
   look(drill: PlannedDrill, stop: AbortSignal): Promise<Look>;
-  /** Whether a second person has approved what was looked at, as far as is known now. */
+  /** Whether a second person has approved the plan yet. */
   approval(drill: PlannedDrill, plan: string): Promise<ApprovalState>;
-  /** Runs to the end. When `stop` aborts the drill is told to end, and it is waited for until it has undone what it did. */
+  /** Runs to the end. When `stop` aborts, asks the drill to stop and waits until it has undone its faults. */
   run(drill: PlannedDrill, plan: string, events: DrillEvents, stop: AbortSignal): Promise<DrillEnd>;
   /** What is known of a run from its journal; null when nothing is. */
   judged(run: string): Promise<DayRun | null>;

@@ -2,8 +2,8 @@ import { parseDuration } from '../../scenarios/duration.ts';
 import { nearest } from '../../scenarios/nearest.ts';
 
 /**
- * What is typed, with Enter behind it, to lead the day. No key acts without Enter: most of what is typed are notes, and a letter
- * of theirs must not break anything.
+ * The keys that control the day, each followed by Enter. None acts without Enter: most typing is notes, and a letter
+ * in a note must not break anything.
  */
 const keys = {
   go: { typed: /^(?:g|go|y|yes)$/i, shown: 'g go' },
@@ -18,14 +18,14 @@ const keys = {
 
 export type Key = keyof typeof keys;
 
-/** A key that was typed, with what stands behind it: a reason, the text of a note, the length of a pause. */
+/** A typed key with its argument: a reason, the text of a note, the length of a pause. */
 export interface Pressed {
   readonly key: Key;
   readonly text: string;
 }
 
 /**
- * Reads `n`, `n: the dashboards are red`, `p 20m`. Behind a key goes a colon or a comma, as a name may begin with one.
+ * Parses `n`, `n: the dashboards are red`, `p 20m`. A key is followed by a colon or a comma, as a name may begin with the same letter.
  *
  * @param among the keys that work now
  * @returns undefined for everything else
@@ -38,7 +38,7 @@ export function readKey(line: string, among: readonly Key[]): Pressed | undefine
   return key && { key, text: behind.trim() };
 }
 
-/** The key that somebody most likely meant who typed something else: a slip must not become a person's name. */
+/** The key that a mistyped line most likely meant: a typo must not become a person's name. */
 export function nearestKey(typed: string): Key | undefined {
   const all = Object.keys(keys) as Key[];
   return readKey(typed, all)?.key ?? all.find((key) => key === nearest(typed, all));
@@ -49,7 +49,7 @@ export function keysText(among: readonly Key[]): string {
   return `Keys, then Enter: ${shown(among)}`;
 }
 
-/** What stands before the line that is typed while nothing is asked: the keys that work then. */
+/** The prompt shown while no question is open: the keys that work then. */
 export function notePrompt(among: readonly Key[]): string {
   return `${shown(among)} · or a note> `;
 }

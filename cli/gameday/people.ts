@@ -27,7 +27,7 @@ export class StoppedBy extends Error {
   }
 }
 
-/** How long a pause is that somebody wants in between, without saying how long. */
+/** The default length of an unplanned pause. */
 const ownPauseMs = 10 * 60_000;
 
 /** The people of a day: who leads, what they answer, press and note. All of it is in the day's journal. */
@@ -51,7 +51,7 @@ export class People {
     input.conversation.onLine((line) => this.#onLine(line));
   }
 
-  /** Who leads: the minutes name them, and the keys speak for them. */
+  /** The lead: the minutes name them, and key presses are attributed to them. */
   async chooseLead(): Promise<void> {
     const { journal, conversation, unattended } = this.#input;
     if (unattended) return;
@@ -83,14 +83,14 @@ export class People {
     return new Date(this.#input.clock.wall() + inMs).toISOString().slice(11, 16);
   }
 
-  /** Leaves a drill out, as the lead wants it. */
+  /** Skips a drill at the lead's request. */
   async leaveOut(step: number, { text }: Pressed): Promise<void> {
     const why = `left out by ${this.#who()}${text === '' ? '' : `: ${text}`}`;
     await this.#input.journal.append('step.skipped', { step, because: 'left out', why, code: exitCodes.inconclusive });
     this.#input.conversation.say(`Not run: ${why}`);
   }
 
-  /** A pause in between, as the lead wants it. */
+  /** An unplanned pause at the lead's request. */
   async pauseNow(step: number | null, { text }: Pressed, then: string): Promise<void> {
     await this.pause(step, parseDuration(text) ?? ownPauseMs, { by: this.#who() }, then);
   }
@@ -131,8 +131,8 @@ export class People {
   /**
    * A pause, until it is over or somebody ends it.
    *
-   * @param more of its entry in the journal
-   * @param then what comes behind it, where that isn't the next step
+   * @param more extra keys for its journal entry
+   * @param then what follows it, if not the next step
    */
   async pause(step: number | null, forMs: number, more: { readonly ofMs?: number; readonly by?: string }, then?: string): Promise<void> {
     const { journal, conversation, clock } = this.#input;
@@ -150,7 +150,7 @@ export class People {
    * Waits for something during which people may press these keys, or stop the day; what else they type is a note.
    *
    * @param work is given up when a key is pressed
-   * @param status one line on how it stands, asked for again and again
+   * @param status gives a one-line status; called repeatedly
    * @returns the key; null when the work is done
    * @throws the reason of {@link stop} when that aborts
    */

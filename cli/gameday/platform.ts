@@ -5,13 +5,13 @@ import { chooseEnvironment, type ChosenEnvironment } from '../environment-file.t
 import { shellWords } from '../shell-words.ts';
 import { requireMayRun } from '../trust/may-run.ts';
 
-/** Where the drills of a game day are run: what the command line names goes before what the file names, which is not even read then. */
+/** Where a game day's drills run: the command line takes precedence over the environment that the file names, which isn't even read then. */
 export function platformOptions({ environment }: Gameday, file: string, options: NamedOptions): { env?: string; lab?: string } {
   return namedOptions(options) ?? (environment === undefined ? {} : { env: namedIn(file, environment) });
 }
 
 /**
- * The same, read.
+ * The same, loaded.
  *
  * @returns undefined when neither names one
  * @throws ExpectedError when it can't be read, or the file alone has chosen one that has to be named
@@ -30,7 +30,7 @@ interface NamedOptions {
 }
 
 /**
- * What the command line names; undefined when that is nothing.
+ * The environment that the command line names, if any.
  *
  * @throws ExpectedError for a name in front, as a gate takes it: a game day has one environment
  */

@@ -7,16 +7,16 @@ import { restoredSince } from './restored-since.ts';
 import { writeDay } from './write-day.ts';
 
 /**
- * `firedrill gameday report`: tells again what a day came to, from its journal, and writes its reports again.
+ * `firedrill gameday report`: prints a day's result from its journal, and rewrites its reports.
  *
  * @returns the exit code of the day
- * @throws ExpectedError when it is no folder of a day
+ * @throws ExpectedError if the folder isn't a game day's
  */
 export async function gamedayReportCommand(folder: string): Promise<number> {
   const entries = await readDay(folder);
   const last = entries.at(-1)!;
   const restored = await restoredSince(entries, judgedIn(dirname(resolve(folder))));
-  // The day's journal has one writer, which is who leads it: what is new is told here, and not written there.
+  // Only the process that leads the day writes its journal: anything new is shown here, but not recorded.
   const day = dayInWords(judgeDay([...entries, ...restored.map((one) => ({ ...last, type: 'drill.restored' as const, ...one }))]));
   const { paths, failures } = await writeDay(folder, day);
   process.stdout.write(closingText(day, folder, paths));

@@ -39,7 +39,7 @@ export interface GamedayRunOptions {
 type Platform = DayBodies['day.started']['platform'];
 
 /**
- * `firedrill gameday run`: leads through a game day.
+ * `firedrill gameday run`: conducts a game day.
  *
  * @param file of the game day; not needed with --resume
  * @returns the exit code: the worst of the day's drills
@@ -127,7 +127,7 @@ async function newDay(file: string | undefined, kinds: Kinds, options: GamedayRu
   return { journal, platform, chosen, out: options.out };
 }
 
-/** Goes on with a day: what it had planned stands, whatever the file says by now. */
+/** Resumes a day: its plan stands, whatever the file says now. */
 async function dayAgain(folder: string, file: string | undefined, options: GamedayRunOptions): Promise<OpenedDay> {
   if (file !== undefined || options.seed !== undefined) throw new ExpectedError(`a resumed day has its plan and its seed: leave ${file ?? '--seed'} out`);
   const named = namedOptions(options);

@@ -10,7 +10,7 @@ export interface WatchedDrill {
   readonly events: DrillEvents;
   /** The name of its run, once it is known. */
   run(): string | null;
-  /** How it stands now, in a few words: what is broken, and since when. @param wallMs UTC, milliseconds since 1970 */
+  /** Its current status in a few words: what is broken, and since when. @param wallMs UTC, milliseconds since 1970 */
   state(wallMs: number): string;
   /** Resolves when what it said is in the day's journal. @throws ExpectedError when that can't be written */
   written(): Promise<void>;
@@ -19,7 +19,7 @@ export interface WatchedDrill {
 /**
  * Shows what a drill does as it does it, and keeps in the day's journal which run it is and when it first broke something.
  *
- * @param began told when the run's clock began, in milliseconds since 1970
+ * @param began called with the start of the run's clock, in milliseconds since 1970
  */
 export function watchDrill(step: number, journal: DayJournal, conversation: Conversation, began: (originMs: number) => void): WatchedDrill {
   const progress = newProgress();
@@ -29,7 +29,7 @@ export function watchDrill(step: number, journal: DayJournal, conversation: Conv
   let brokeAtMs: number | null = null;
   const keep = (written: Promise<void>): void => {
     writing.push(written);
-    // Told by written(); until then it is nobody's.
+    // Reported by written(); until then nobody handles it.
     written.catch(() => undefined);
   };
   return {
@@ -55,7 +55,7 @@ export function watchDrill(step: number, journal: DayJournal, conversation: Conv
 }
 
 function stateOf({ faults, missing }: Progress, sinceMs: number | null): string {
-  // Names, not what was done to them: what comes next stands in the same line.
+  // Names only, not what was done to them: what comes next shares the line.
   const inPlace = [...faults].filter(([, { stays, state }]) => stays && state !== 'undone').map(([id]) => id);
   return stateInWords(sinceMs, inPlace, [...missing.keys()]);
 }

@@ -10,7 +10,7 @@ import type { WrittenReports } from '../write-reports.ts';
 
 /**
  * Writes `report.html` and `report.md` of a day. What people have filled in at the end of a `report.md` that is there is kept. A
- * file that can't be written doesn't keep the other back.
+ * file that can't be written doesn't hold up the other.
  *
  * @param folder of the day
  */
@@ -31,7 +31,7 @@ export async function writeDay(folder: string, day: JudgedDay): Promise<WrittenR
   return { paths, failures };
 }
 
-/** What stands below the line from which a report is the people's own; undefined where there is no report yet. */
+/** What people have written below the marker line; undefined if there is no report yet. */
 async function filledIn(path: string): Promise<string | undefined> {
   if (!lstatSync(path, { throwIfNoEntry: false })?.isFile()) return undefined;
   const text = await readFile(path, { encoding: 'utf8', flag: constants.O_RDONLY | (constants.O_NOFOLLOW ?? 0) });

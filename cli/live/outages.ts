@@ -1,7 +1,7 @@
 import type { Turn } from '../../reports/words/live-lines.ts';
 import type { Entry } from '../../runner/journal/index.ts';
 
-/** Good for less than this between two bad answers is one outage: a service that comes and goes is told of once. */
+/** A shorter good spell between two bad answers doesn't end an outage: a flapping service is reported once. */
 const backForMs = 1_000;
 
 interface Outage {
@@ -10,7 +10,7 @@ interface Outage {
   goodMs: number | undefined;
 }
 
-/** Tells what is down as soon as its first bad answer is written down, and when it has been back for a second. */
+/** Reports an outage at its first bad answer, and again once the service has been back for a second. */
 export function outageTeller(): (entry: Entry) => Turn[] {
   const down = new Map<string, Outage>();
   return (entry) => {

@@ -24,7 +24,7 @@ export async function liveOutput(out: NodeJS.WriteStream, json: boolean): Promis
   return out.isTTY ? board(out) : lines(out);
 }
 
-/** The lines of a journal that is being written, as they are in its file: it must hear of every entry, from the first on. */
+/** Prints a journal's lines exactly as they are in its file: it must be given every entry, from the first on. */
 export function journalLines(out: NodeJS.WriteStream): LiveOutput {
   const lineOf = hashedLines();
   return { onEntry: (entry) => void out.write(lineOf(entry)), end() {} };
@@ -37,7 +37,7 @@ function lines(out: NodeJS.WriteStream): LiveOutput {
   return {
     onEntry(entry) {
       follow(progress, entry);
-      // Who breaks things knows what to expect; who watches others wants to hear of it at once.
+      // In a drill, outages are expected; somebody watching the work of others wants to know at once.
       if (progress.measures) for (const turn of tellOutages(entry)) out.write(`${entry.at}  ${visible(turnLine(turn))}\n`);
       const line = tellLine(entry, progress.firstFaultMs);
       if (line !== undefined) out.write(`${line}\n`);

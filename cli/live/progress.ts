@@ -3,7 +3,7 @@ import type { Target } from '../../runner/core/index.ts';
 import type { Entry, Milestone, PhaseName, RawObservation } from '../../runner/journal/index.ts';
 import { breaksNothing } from '../../runner/judging/index.ts';
 
-/** What a run is at, folded from its journal entry by entry. Times are those of the run's clock, in milliseconds. */
+/** A run's current state, folded from its journal entry by entry. Times are on the run's clock, in milliseconds. */
 export interface Progress {
   run: string;
   environment: string;
@@ -16,11 +16,11 @@ export interface Progress {
   /** When the first fault began; undefined before. */
   firstFaultMs: number | undefined;
   lastMs: number;
-  /** Streams by name, in the order in which they first spoke. */
+  /** Streams by name, in order of first appearance. */
   readonly streams: Map<string, StreamProgress>;
   /** `stays`: it has to be undone; a kill is over when what it hit is back. */
   readonly faults: Map<string, { says: string; stays: boolean; atMs: number; state: 'under way' | 'injected' | 'failed' | 'undone'; targets: readonly string[] }>;
-  /** What was hit and is not back yet, by name: the last that was seen of it. */
+  /** What was hit and isn't back yet, by name, with its last seen state. */
   readonly missing: Map<string, LastSeen>;
   /** What was hit, by name. */
   readonly hit: Map<string, Target>;
@@ -114,7 +114,7 @@ export function follow(progress: Progress, entry: Entry): void {
   }
 }
 
-/** @param isSo by the last that was seen of a target */
+/** @param isSo a test of a target's last seen state */
 function isRestored({ faults, missing }: Progress, id: string, isSo: (last: LastSeen) => boolean = () => true): void {
   for (const name of faults.get(id)?.targets ?? []) if (isSo(missing.get(name) ?? null)) missing.delete(name);
 }
@@ -137,7 +137,7 @@ function observe(progress: Progress, name: string, raw: readonly RawObservation[
   progress.streams.set(name, stream);
 }
 
-/** What comes for something that was lost has a name of its own, or another id. */
+/** A replacement has a different name or id. */
 function replaces({ facet, state, subject, detail }: Milestone, { kind, name, id, workload, etcdMember }: Target): boolean {
   if (kind === 'pod') return facet === 'pod' && state === 'ready' && workload !== undefined && detail?.['workload'] === workload && subject !== name;
   return etcdMember === undefined && facet === 'instance' && state === 'running' && subject === name && detail?.['id'] !== id;

@@ -7,7 +7,7 @@ import { mayHavePrograms, type Program } from './programs.ts';
 const digits = 64;
 const keptMs = 30 * 24 * 3_600_000;
 
-/** Where this user's word is kept: outside of every checkout, as empty files whose names are hashes. Undefined where nothing can be written. */
+/** Where this user's approvals are kept: outside every checkout, as empty files named by hashes. Undefined if nothing is writable. */
 function placeOf(...path: string[]): string | undefined {
   const state = ownFolder('state', process.env);
   return state && join(state, '.trust', ...path);

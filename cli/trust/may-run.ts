@@ -8,7 +8,7 @@ import { referencesIn, secretsSentBy, whatIsReached } from './secrets-sent.ts';
 
 /** An environment that the command line doesn't name. */
 export interface Unnamed extends ChosenEnvironment {
-  /** The words that would name it there. */
+  /** The arguments that would name it. */
   readonly words?: string;
   /** The suite or game day that names it; left out for the file that is used when none is named. */
   readonly by?: string;
@@ -19,10 +19,10 @@ export interface Unnamed extends ChosenEnvironment {
 }
 
 /**
- * Decides what an environment may do that its user hasn't named: every way to one passes here before its platform is reached.
+ * Decides what an environment may do if the user hasn't named it: every such environment passes here before its platform is contacted.
  * The table in docs/safety.md says the same for people.
  *
- * @throws ExpectedError with the words that allow it
+ * @throws ExpectedError saying how to allow it
  */
 export async function requireMayRun({ environment, file, by, yes, record, words = shellWords(['--env', file]) }: Unnamed): Promise<void> {
   if (record !== undefined && isOwnRecord(record)) return;

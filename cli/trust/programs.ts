@@ -6,7 +6,7 @@ import { commandDigest, inCluster, usualWayImage, type Environment } from '../..
 import { FileRefused, readWhole } from '../../scenarios/read-file.ts';
 import { shellWords } from '../shell-words.ts';
 
-/** Something that an environment file would have run, by its own word or by that of a file which it names. */
+/** A program that an environment file would run, directly or through a file that it names. */
 export interface Program {
   /** What it is and who names it, for people; without secrets. */
   readonly says: string;
@@ -32,7 +32,7 @@ export async function programsOf({ commands = {}, kubernetes, machines = [], rea
   ];
 }
 
-/** Whether it may have any, by now or later; reads no file. A lab has none. */
+/** Whether it may have any, now or later; reads no file. A lab has none. */
 export function mayHavePrograms({ commands, kubernetes, reach, enter }: Environment): boolean {
   return commands !== undefined || (!enter && (kubernetes ?? reach) !== undefined);
 }
@@ -51,7 +51,7 @@ async function ofKubeconfig({ kubeconfig, context }: NonNullable<Environment['ku
     const program = await loginProgram(kubeconfig, context);
     return program ? [{ says: `${kubeconfig}: ${shellWords(program.shown)}`, is: program.is }] : [];
   } catch (error) {
-    // One that can't be read runs nothing, and whoever needs the cluster says what is wrong with it.
+    // An unreadable file runs nothing, and the command that needs the cluster reports it.
     if (error instanceof ExpectedError) return [];
     throw error;
   }
@@ -79,7 +79,7 @@ async function ofSshConfig(config: string): Promise<Program[]> {
 
 async function linesOf(file: string): Promise<string[]> {
   try {
-    // Byte by byte: ssh reads what is no UTF-8, too.
+    // Byte by byte: ssh also reads invalid UTF-8.
     const text = (await readWhole(file, sshConfigLimitBytes)).toString('latin1');
     return text.split('\n').map((line) => line.replaceAll(/^[ \t]+|[ \t\r]+$/g, '')).filter((line) => line !== '' && !line.startsWith('#'));
   } catch (error) {

@@ -24,7 +24,7 @@ export function drillFileOf({ drillFile }: Pick<TestedRun, 'drillFile'>): string
   return `${path}${commit === undefined ? ', in no commit' : ` at ${commit}`}${changed === true ? ', changed since that commit' : ''}`;
 }
 
-/** Whether the record of a run is as it was written. */
+/** Whether a run's record is unmodified. */
 export function recordOf({ record: { changes, proof, signature } }: Pick<TestedRun, 'record'>): string {
   if (changes.length > 0) return `CHANGED: ${changes.join('; ')}`;
   switch (proof) {

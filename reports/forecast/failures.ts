@@ -11,13 +11,13 @@ export interface Told {
   readonly lost?: readonly string[];
 }
 
-/** A column of the table of what if. */
+/** A column of the what-if table. */
 export interface Failure {
   readonly title: string;
   of(service: ServiceForecast): Told;
 }
 
-/** All that a forecast looks at, in the order in which one wants to hear of it. */
+/** All failures that a forecast considers, most relevant first. */
 export function failuresOf({ zones, roles, services, controlPlane, mesh }: Forecast): Failure[] {
   return [
     { title: 'one machine lost', of: (service) => (service.worst ? told(service.worst, service.wants, true) : nowhere(service)) },

@@ -10,7 +10,7 @@ import { forecastScript } from './script.ts';
 import { forecastStyle } from './style.ts';
 import { backText, controlPlaneText, drillCommand, headline, leastFailure, meshText, shortNames, shortServiceNames, smallestText, standing, worstFirst } from './words.ts';
 
-/** A browser shows so many at once without a pause; the JSON has all. */
+/** As many as a browser renders without a pause; the JSON has all. */
 const shownServices = 1_000;
 const shownRisks = 500;
 
@@ -79,7 +79,7 @@ ${tableHead([['service'], ['works'], ['down with the loss of'], ...failures.map(
   ];
 }
 
-/** What all rows are told with. */
+/** What all rows are rendered with. */
 interface Look extends Pick<Forecast, 'places'> {
   readonly failures: readonly Failure[];
   short(name: string): string;
@@ -94,7 +94,7 @@ ${labelled('down with the loss of', html`<span class="least">${smallestText(serv
 ${failures.map(({ title, of }) => labelled(title, state(of(service), short)))}</tr>`;
 }
 
-/** A cell that says itself which column it is in, for where there is no room beside each other. */
+/** A cell that carries its column's name, for screens too narrow for columns. */
 function labelled(title: string, content: Content): Markup {
   return html`<td role="cell" data-title="${title}">${content}</td>`;
 }

@@ -9,14 +9,14 @@ import { controlPlaneText, meshText, shortNames, shortServiceNames, smallestText
 
 /** A terminal holds no more; the rest is in the page and the JSON. */
 const shownServices = 25;
-/** Where no terminal tells how wide it is. */
+/** The default when the terminal's width is unknown. */
 const usualWidth = 160;
 const widestCell = 48;
 const gap = 2;
 /** Titles take two lines with it, and columns little more than their cells. */
 const headWidth = 12;
 
-/** The table of what if: as many failures as fit beside each other, and a line below for each of the others. */
+/** The what-if table: as many failures as fit side by side, and a line below for each of the others. */
 export function whatIfTable(forecast: Forecast, style: Style): string[] {
   const { services, controlPlane, mesh } = forecast;
   if (services.length === 0) return [];
@@ -54,7 +54,7 @@ function widthOf(column: readonly (readonly string[])[]): number {
 
 const namedAtMost = 3;
 
-/** What each of these failures takes, in a line. */
+/** What each of these failures takes down, in a line. */
 function linesBelow(failures: readonly Failure[], services: readonly ServiceForecast[], called: (service: ServiceForecast) => string, style: Style): string[] {
   const rows = failures.map(({ title, of }) => {
     const told = services.map((service) => ({ name: called(service), ...of(service) }));

@@ -10,7 +10,7 @@ import { drillCommand, headline, standing } from './words.ts';
 /** A terminal holds no more; the rest is in the page and the JSON. */
 const shownRisks = 8;
 
-/** What is said of a risk stands beside how severe it is. */
+/** A risk's text goes next to its severity. */
 const besideSeverity = 8;
 
 /** A forecast for the terminal: what matters most, then the risks, then the table. Pure, and ends in a newline. */

@@ -24,13 +24,13 @@ export function cellText({ state, left, back, afterMs }: Pick<Cell, 'state' | 'l
   }
 }
 
-/** What goes on without an API server, which is there to replace things. */
+/** What keeps running without an API server, which is needed to replace things. */
 export function withoutApiText(cell: ServiceForecast['withoutApi'], wants: number): string {
   if (!cell) return '?';
   return cell.frozen ? `runs ${cell.left}/${wants}` : cellText(cell, wants);
 }
 
-/** What the column for that says of the cluster: which nodes, and what shows it. */
+/** The note on the control plane column: which nodes, and which drill tests it. */
 export function controlPlaneText({ nodes, needs }: NonNullable<Forecast['controlPlane']>): string {
   return `control plane lost: ${count(Math.max(1, nodes.length - needs + 1), 'node')} of ${nodes.join(', ')}. What runs goes on, and nothing is replaced. firedrill run control-plane-quorum-loss shows it`;
 }
@@ -43,7 +43,7 @@ export function withoutMeshText(cell: ServiceForecast['withoutMesh'], wants: num
 /** `linkerd` */
 export const daemonName = ({ daemon }: NonNullable<Forecast['mesh']>): string => daemon.slice(daemon.indexOf('/') + 1);
 
-/** What the column for that says: what it does to pods, and what shows it. */
+/** The note on the mesh column: what happens to pods, and which drill tests it. */
 export function meshText(mesh: NonNullable<Forecast['mesh']>): string {
   const { namespace, daemon, missingOn } = mesh;
   const now = missingOn.length === 0 ? '' : `. It does not work on ${listed(missingOn, 3)} now`;
@@ -91,7 +91,7 @@ export function smallestText(service: Pick<ServiceForecast, 'smallest' | 'unknow
   return anyOfThem(service, places) ?? `${names}${others > 0 ? `, or ${count(others, 'other way')}` : ''}`;
 }
 
-/** Where more than this would be in a cell, a number says as much. */
+/** Names longer than this are replaced by a count. */
 const longNames = 32;
 
 /** `etcd machines`, `nodes` */
@@ -143,7 +143,7 @@ export function headline({ services, risks, zones }: Forecast): string {
 
 const badness = { down: 0, unknown: 1, weaker: 2, fine: 3 } as const;
 
-/** Services in the order in which one wants to hear of them: what takes least to be down comes first. */
+/** Services, the most fragile first. */
 export function worstFirst(services: readonly ServiceForecast[]): ServiceForecast[] {
   const rankOf = ({ smallest, unknown, worst, zones }: ServiceForecast): number =>
     unknown !== undefined ? 1.5 : 10 * Math.min(4, ...smallest.map(({ things }) => things.length)) + Math.min(4, ...[worst, ...zones].flatMap((cell) => (cell ? [badness[cell.state]] : [])));

@@ -6,7 +6,7 @@ import { visible } from '../words/untrusted.ts';
 import { comparedInWords, signOf, signOfTime, slowerTimes, tallyOf, whyOf, wordOf } from './words.ts';
 import { trackedName } from '../words/slos.ts';
 
-/** GitHub shows no more of a step. */
+/** GitHub's limit per step. */
 const mostAnnotations = 10;
 const mostRows = 200;
 

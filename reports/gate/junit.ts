@@ -18,7 +18,7 @@ function endedSuite(ended: EndedRun): TestSuite {
   const { judged, exitCode, drill, startedAt, tookMs } = ended;
   if (judged) {
     const suite = runSuite(judged, nameOf(ended));
-    // Not what the journal says: the gate knows better, as of a run that was ended since the time was over.
+    // Overrides the journal: the gate knows better, as for a run that was ended by the time limit.
     return judged.verdict.exitCode === exitCode ? suite : { ...suite, cases: [...suite.cases, runCase(ended)] };
   }
   return { name: nameOf(ended), startedAt, tookMs, cases: [runCase(ended)], properties: [['drill', drill.name], ['exit code', String(exitCode)]] };

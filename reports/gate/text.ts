@@ -6,7 +6,7 @@ import { grownInWords } from '../words/differences.ts';
 import { visible } from '../words/untrusted.ts';
 import { comparedInWords, signOf, signOfTime, slowerTimes, tallyOf, whyOf, wordOf } from './words.ts';
 
-/** Wider reasons are in the reports. */
+/** Longer reasons are in the reports. */
 const widest = 100;
 
 /** `etcd-leader-loss 2/10`. */

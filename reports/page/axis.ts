@@ -57,7 +57,7 @@ export function percent(value: number): string {
   return `${Number(value.toFixed(3))}%`;
 }
 
-/** How a tick is called: `t+5 s`; fractions of a second only where the ticks are that close. */
+/** A tick's label: `t+5 s`; fractions of a second only where the ticks are that close. */
 export function tickName(atMs: number): string {
   const text = `${Number(Math.abs(atMs / 1_000).toFixed(3))} s`;
   return atMs < 0 ? `−${text}` : atMs === 0 ? '0' : text;

@@ -7,7 +7,7 @@ import { html, name, type Markup } from './markup.ts';
 import { readingsOf } from './readings.ts';
 import { cell, rowHead, tableHead } from './tables.ts';
 
-/** What a reader takes in; all of it is in the JSON. */
+/** As many as a reader can take in; the JSON has all. */
 const most = { lanes: 80, spans: 100 };
 
 /** What every lane draws, as a table of its own: for those who can't see the charts, and for those who want the figures. */

@@ -12,7 +12,7 @@ const usualPolicy = policyFor(style);
  * A whole page that needs no network, and that reads well without its script. Ends without a newline.
  *
  * @param script the element, and the hash of its text
- * @param own what this page has besides in its style sheet
+ * @param own this page's additions to the style sheet
  */
 export function document(title: string, body: Markup, script?: { readonly element: Markup; readonly hash: string }, own = ''): Markup {
   const policy = own === '' ? usualPolicy : policyFor(style + own);

@@ -2,7 +2,7 @@ import type { JudgedProbe, JudgedStream } from '../../runner/judging/index.ts';
 import { cut } from '../words/lists.ts';
 import { longestOutage } from '../words/verdicts.ts';
 
-/** What a page can hold of one probe without becoming a scroll of lanes. */
+/** How many lanes of one probe a page can hold and stay readable. */
 const most = { streams: 18, requests: 6 };
 
 /** The streams that have a lane, in their own order, and those of them whose requests are drawn: those that say something first. */

@@ -19,7 +19,7 @@ export const tools: Markup = html`<div class="tools scripted-only" role="group" 
 <button type="button" data-does="keys">keys</button><span class="faint">shown: <output id="shown"></output></span>
 <span class="faint hint">Point at the charts, or press an arrow key, for the values at an instant.</span></div>`;
 
-/** The instant of the crosshair and what is said there. It stays in sight while the charts are. */
+/** The crosshair's time and the readings there. It stays in view while the charts are. */
 export const readout: Markup = html`<div class="readout scripted-only" id="readout" role="group" aria-label="at the crosshair" tabindex="0" hidden="">
 <p><b id="readout-instant" class="num"></b> <span id="readout-utc" class="num faint"></span></p>
 <dl id="readout-values"></dl></div><p id="spoken" class="unseen-text scripted-only" role="status"></p>`;

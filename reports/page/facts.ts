@@ -182,7 +182,7 @@ export function settings(value: unknown): Markup {
   return html`<dl class="pairs">${rows}${more > 0 && pair('and', `${more} more, in report.json`)}</dl>`;
 }
 
-/** A long path may break behind its dots. */
+/** A long path may wrap after its dots. */
 function breakable(path: string): Content {
   return joined(path.split('.'), html`.<wbr/>`);
 }

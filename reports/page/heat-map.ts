@@ -14,9 +14,9 @@ const box = { heightPx: 132, padPx: 8 } as const;
 const curves = ['p99', 'p99.9', 'p50'] as const;
 const limitParts = ['p50', 'p99', 'p99.9', 'max'] as const;
 
-/** Buckets are so many to a decade: the judge's. */
+/** Buckets per decade, as in the judge. */
 const perDecade = 10;
-/** From which share of a slice's requests on a cell has its shade. */
+/** The share of a slice's requests at which each shade begins. */
 const shades = [0, 0.05, 0.15, 0.3, 0.5] as const;
 
 /**

@@ -15,7 +15,7 @@ export interface View {
 export interface Lane {
   readonly name: Content;
   readonly detail?: Content;
-  /** The detail stands beside the name, for lanes that are no higher than a line. */
+  /** The detail goes next to the name, for lanes that are one line high. */
   readonly compact?: boolean;
   /** The drawing in words. */
   readonly label: string;
@@ -34,7 +34,7 @@ export function laneRow(view: View, lane: Lane): Markup {
 export interface Block {
   readonly fromMs: number;
   readonly toMs: number;
-  /** Its look, a class of the style sheet. */
+  /** Its CSS class. */
   readonly look: string;
   /** Shown when the pointer rests on it. */
   readonly hint: string;
@@ -171,7 +171,7 @@ export function upright(axis: Axis, atMs: number, y1: number | string, y2: numbe
   return html`<line class="${look}" x1="${x}" x2="${x}" y1="${y1}" y2="${y2}"/>`;
 }
 
-/** What stands behind every lane: a hair line at each tick, a dashed line at each injection. Defined once, used by all. */
+/** The background of every lane: a hairline at each tick, a dashed line at each injection. Defined once, used by all. */
 export function grid(view: View, run: JudgedRun): Markup {
   const injections = cut([...new Set(run.faults.map((fault) => fault.injectedMs))], 40).shown.filter((atMs) => atMs !== null);
   return html`<svg class="defs" aria-hidden="true" width="0" height="0">

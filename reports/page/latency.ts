@@ -15,7 +15,7 @@ const shortestSliceMs = 1_000;
 /** Asked less often than this, a slice has too few answers for a 99th percentile to mean anything. */
 const oftenEnoughMs = 50;
 
-/** What is faster is drawn as fast as this: the scale has no zero. */
+/** Anything faster is drawn at this value: the scale has no zero. */
 const fastestMs = 0.1;
 
 /** A probe that asks seldom has none, unless an objective is about its latency. */
@@ -27,7 +27,7 @@ export function hasLatencyLane(probe: JudgedProbe, { latency }: JudgedStream, ju
  * The latency of good answers on a logarithmic scale, as the interesting values span four decades. Null without any, and
  * where {@link hasLatencyLane} says so.
  *
- * @param judged whether an objective is
+ * @param judged whether an objective is about its latency
  */
 export function latencyLane(view: View, probe: JudgedProbe, stream: JudgedStream, judged: boolean): Markup | null {
   if (!hasLatencyLane(probe, stream, judged)) return null;
@@ -62,7 +62,7 @@ export function percentileStairs(slices: readonly LatencySlice[], curve: keyof L
   return stairs(slices.map(({ atMs, ...summary }) => ({ fromMs: atMs - halfMs, toMs: atMs + halfMs, y: y(Math.max(summary[curve] ?? 0, fastestMs)) })), axis);
 }
 
-/** How long a slice is, as most are. */
+/** The most common length of a slice. */
 export function usualGapMs(slices: readonly Pick<LatencySlice, 'atMs'>[]): number {
   const gaps = slices.slice(1).map((slice, index) => slice.atMs - slices[index]!.atMs).sort((left, right) => left - right);
   return gaps[Math.floor(gaps.length / 2)] || shortestSliceMs;

@@ -14,7 +14,7 @@ export interface Limit {
 }
 
 const words = { fault: ', during the fault', recovery: ', during recovery', all: '' } as const;
-/** Texts on lines that are closer than this would run into each other: every second one stands at the other end. */
+/** Labels of lines closer than this would overlap, so every second one goes at the other end. */
 const textPx = 13;
 /** A line that ends before this, in percent, has room for its text behind its end. */
 const roomyAt = 55;

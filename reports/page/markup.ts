@@ -1,6 +1,6 @@
 import { visible } from '../words/untrusted.ts';
 
-/** HTML or SVG that is safe to stand in a page as it is. Made only by {@link html}, so that nothing unescaped gets in. */
+/** HTML or SVG that is safe to put in a page as it is. Made only by {@link html}, so that nothing unescaped gets in. */
 export class Markup {
   readonly text: string;
   constructor(text: string) {
@@ -8,7 +8,7 @@ export class Markup {
   }
 }
 
-/** What may stand in a template: texts and numbers are escaped, lists are joined, nothing is shown for what is absent. */
+/** The values that a template accepts: texts and numbers are escaped, lists are joined, and absent values show nothing. */
 export type Content = string | number | Markup | null | undefined | false | readonly Content[];
 
 /**

@@ -43,7 +43,7 @@ export function readingsOf(run: JudgedRun): Readings {
   return { zeroMs: zeroTimeOf(run), texts: [...places.keys()], lanes };
 }
 
-/** In order and without overlap, as they are looked up by halving. */
+/** Sorted and without overlap, as they are looked up by binary search. */
 function spansOf(said: readonly Said[], places: Map<string, number>): number[] {
   const sorted = said.filter(({ fromMs, toMs }) => Number.isFinite(fromMs) && toMs > fromMs).sort((left, right) => left.fromMs - right.fromMs);
   return sorted.flatMap(({ fromMs, toMs, text }, index) => {

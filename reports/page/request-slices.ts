@@ -24,7 +24,7 @@ export function dueIn(slice: RequestSlice): number {
   return slice.ok + failedIn(slice) + slice.unknown;
 }
 
-/** Failures that are answers all the same; those with another status than the expected one begin with it. */
+/** Failures that are still answers; those with an unexpected status begin with that status. */
 const isAnswer = (kind: string): boolean => kind === 'wrong answer' || /^\dxx$|^\d{3}, /.test(kind);
 
 /** How many were answered, well or not. */

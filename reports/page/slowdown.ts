@@ -6,11 +6,11 @@ import type { Markup } from './markup.ts';
 
 /** Below this a slice is as quick as before: it is only a few answers. */
 const slower = 1.5;
-/** Where no second was so much slower there is nothing to show. */
+/** If no second was this much slower, there is nothing to show. */
 const worthShowing = 3;
-/** From which factor on a slice has its shade. */
+/** The factor at which each shade begins. */
 const shades = [slower, 3, 10, 30] as const;
-/** Times of what is quicker say more of this machine than of the platform. */
+/** Times below this say more about this machine than about the platform. */
 const leastMs = 1;
 /** With more there is no room for figures. */
 const mostFigures = 60;

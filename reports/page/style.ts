@@ -9,7 +9,7 @@ const dots = 'stroke-dasharray: 2 4;';
 const failureLines = ['stroke: none;', dark, thin, dark, thin, `${dark} ${dots}`, `${thin} ${dots}`, dark, dark];
 
 /**
- * The page's style sheet. Its hash stands in the page's security policy, so no element carries a style of its own.
+ * The page's style sheet. Its hash is in the page's security policy, so no element has an inline style.
  * Colours are told apart by lightness too, and every state that matters has a hatching, a sign or a word besides.
  */
 export const style = `

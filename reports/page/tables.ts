@@ -15,7 +15,7 @@ export function tableHead(columns: readonly Column[]): Markup {
   return html`<thead role="rowgroup"><tr role="row">${cells}</tr></thead>`;
 }
 
-/** A cell, and one that is the heading of its row. */
+/** A cell, and a row header. */
 export function cell(content: Content, look = ''): Markup {
   return html`<td role="cell"${look !== '' && html` class="${look}"`}>${content}</td>`;
 }

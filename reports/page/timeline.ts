@@ -18,7 +18,7 @@ import { loadRequests, streamRequests, totalLanes } from './requests.ts';
 import { slowdownLane } from './slowdown.ts';
 import { rounded } from './stairs.ts';
 
-/** What a page can hold without becoming a scroll of lanes; the rest is counted, and is in the JSON. */
+/** How many lanes a page can hold and stay readable; the rest are counted, and are in the JSON. */
 const most = { faults: 12, lives: 40, segments: 400 };
 
 /** All that happened on one time axis, lane under lane. */
@@ -210,7 +210,7 @@ function byBeginning(left: Life, right: Life): number {
   return (left.segments[0]?.fromMs ?? 0) - (right.segments[0]?.fromMs ?? 0);
 }
 
-/** As many letters as a name and its detail may have to stand on one line; pods have long ones, and two. */
+/** How many letters a name and its detail may have to fit on one line; pods have long names, and get two. */
 const oneLine = 24;
 
 function lifeGroup(lives: JudgedRun['lives'], view: View, title: string, states: readonly string[]): Content {

@@ -126,7 +126,7 @@ ${cell(html`${usedBar(slo)}<small>${slo.margin === '' ? nothing : figures(slo.ma
 </tr>`;
 }
 
-/** All that is allowed ends at four fifths of the bar, so that what is over can be seen. */
+/** The limit is at four fifths of the bar, so that an overrun is visible. */
 const allowed = 80;
 
 /** How much of what is allowed was used up, as a bar. */

@@ -84,7 +84,7 @@ function figureCell(figure: ComparedFigure | null, { unit }: ComparedRow): strin
 }
 
 function changeCell(change: Change | null, figure: ComparedFigure | null, { unit, kind }: ComparedRow): string {
-  // Steps explain: only those that changed have something to say.
+  // Steps only explain, so only those that changed are shown.
   if (change === null || figure === null || (kind === 'step' && change.finding !== 'slower' && change.finding !== 'quicker')) return nothing;
   if (unit === 'ms') return differenceInWords(change, figure.count);
   return differenceInWords(change, figure.count, (size) => `${Math.round(size * 100)} points`, { slower: 'more', quicker: 'less' });

@@ -11,7 +11,7 @@ import { signs } from '../words/verdicts.ts';
 /** How many characters the longest bar has, where there is room. */
 const usualWidth = 40;
 const leastWidth = 10;
-/** What stands beside a bar besides its time: when the run began, its sign, and the gaps. */
+/** The room needed next to a bar besides its time: when the run began, its sign, and the gaps. */
 const besideBar = 23;
 const eighths = ['', '▏', '▎', '▍', '▌', '▋', '▊', '▉'] as const;
 /** Of a long history the newest are shown. */
@@ -50,7 +50,7 @@ function limitInWords(limitMs: number | null, longest: number): string {
   return limitMs <= longest ? `; │ is the limit, ${time(limitMs)} now` : `; the limit, ${time(limitMs)} now, is off the chart`;
 }
 
-/** A bar, and the limit as a line where it is: before or behind the bar's end. */
+/** A bar, with the limit as a line before or after its end. */
 function bar({ ms, limitMs }: TrendPoint, longest: number, width: number): string {
   const whole = Number.isFinite(ms) ? (longest > 0 ? (ms / longest) * width : 0) : width;
   const full = '█'.repeat(Math.floor(whole));

@@ -18,18 +18,18 @@ const leastWide = 10;
 const readable = 20;
 
 export interface Table {
-  /** What its columns are called; left out where that is plain. */
+  /** The column headers; left out where they are obvious. */
   readonly heads?: readonly string[];
   readonly rows: readonly (readonly string[])[];
   /**
-   * Columns that stand below the others where a terminal is too narrow for all, the first one first. Each has the word that
-   * says there what it is.
+   * Columns that move below the others when the terminal is too narrow, the first one first. Each has the word that
+   * labels it there.
    */
   readonly spare?: readonly (readonly [column: number, called: string])[];
 }
 
 /**
- * The lines of each row of a table, its heads first.
+ * The lines of each row of a table, headers first.
  *
  * @param columns how many characters a line of the terminal has; undefined where there is none, and each row is one line
  * @param widest keeps one long cell from pushing all others away where each row is one line
@@ -38,7 +38,7 @@ export function tableLines({ heads, rows, spare = [] }: Table, columns: number |
   const all = heads ? [heads, ...rows] : rows;
   if (columns === undefined) return aligned(all, widest).map((line) => [line]);
   const cells = (all[0] ?? []).map((_, column) => rows.map((row) => row[column] ?? ''));
-  // A head may be broken: those of comparisons are the names of runs.
+  // Headers may wrap: those of comparisons are the names of runs.
   const words = cells.map((own, column) => Math.max(longestWord(own), heads ? Math.min(leastWide, longestWord([heads[column]!])) : 0));
   const wanted = cells.map((own, column) => Math.max(words[column]!, Math.min(readable, widthOf(own))));
   const isBeside = wanted.map(() => true);
@@ -49,12 +49,12 @@ export function tableLines({ heads, rows, spare = [] }: Table, columns: number |
   return beside.map((lines, index) => [...lines, ...(heads && index === 0 ? [] : linesBelow(all[index]!, below, columns))]);
 }
 
-/** The same below a title, two characters further in. */
+/** The same below a title, indented by two characters. */
 export function indentedTable(table: Table, columns: number | undefined, widest = Infinity): string[] {
   return tableLines(table, columns === undefined ? undefined : columns - gap, widest).flat().map((line) => `${' '.repeat(gap)}${line}`.trimEnd());
 }
 
-/** A sentence in as many lines as a terminal takes for it; in one where there is none. */
+/** A sentence wrapped to the terminal's width; on one line without a terminal. */
 export function sentenceLines(text: string, columns: number | undefined): string[] {
   return columns === undefined ? [text] : brokenUp(text, columns);
 }

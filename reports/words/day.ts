@@ -5,7 +5,7 @@ import type { VerdictValue } from '../../runner/judging/index.ts';
 import { utcOf } from './times.ts';
 import { exitMeaning } from './verdicts.ts';
 
-/** The worst of the day in one word: held only when every drill of the day was run, and held. */
+/** The day's worst verdict in one word: held only if every drill was run, and held. */
 export function dayVerdict({ exitCode, drills }: JudgedDay): VerdictValue {
   if (exitCode === 0) return 'held';
   return exitCode === 6 || drills.some(({ run }) => run?.verdict.value === 'broken') ? 'broken' : 'inconclusive';
@@ -42,7 +42,7 @@ export function drillVerdict({ run }: DayDrill): VerdictValue {
   return run?.verdict.value ?? 'inconclusive';
 }
 
-/** What stands where a drill's verdict would. */
+/** What is shown in place of a drill's verdict. */
 export function drillState(drill: DayDrill): string {
   switch (drill.state) {
     case 'run': return drillVerdict(drill);
@@ -62,7 +62,7 @@ export function reportLink({ runId }: DayDrill): string | null {
   return runId !== null && /^\d{8}T\d{6}Z-[a-z0-9-]+$/.test(runId) ? `../${runId}/report.html` : null;
 }
 
-/** Drills of which something may still be in place. */
+/** Drills that may have left a fault in place. */
 export function leftBroken({ drills }: JudgedDay): readonly DayDrill[] {
   return drills.filter(({ mayBeLeft }) => mayBeLeft);
 }

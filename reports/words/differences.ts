@@ -6,8 +6,8 @@ import { visible } from './untrusted.ts';
 /**
  * What a comparison found, in the words that gates, comparisons, baselines and trends share: `slower by 800 ms (500 ms to 1.1 s)`.
  *
- * @param runs how many there are of now
- * @param said a figure in its unit
+ * @param runs the number of current runs
+ * @param said formats a figure in its unit
  * @param words what is higher and what is lower; times are slower and quicker
  */
 export function differenceInWords({ finding, by, interval, more }: Pick<Difference, 'finding' | 'by' | 'interval' | 'more'>, runs: number, said: (size: number) => string = time, words = { slower: 'slower', quicker: 'quicker' }): string {

@@ -26,7 +26,7 @@ export function eventsOf(run: JudgedRun): RunEvent[] {
     .sort((left, right) => left.atMs - right.atMs);
 }
 
-/** So many of them at most, those that matter most, in the order of time. */
+/** At most this many events, the most important ones, in chronological order. */
 export function cutEvents(events: readonly RunEvent[], most: number): Cut<RunEvent> {
   const rank = ({ kind }: RunEvent): number => eventKinds.indexOf(kind);
   const { shown, more } = cut([...events].sort((left, right) => rank(left) - rank(right)), most);

@@ -12,7 +12,7 @@ export function moment(atMs: number): string {
   return atMs < 0 && Math.round(atMs) !== 0 ? `t${seconds(atMs)}` : `t+${seconds(Math.abs(atMs))}`;
 }
 
-/** With so many digits behind the point; minus signs are real ones. */
+/** With this many decimal places; minus signs are real ones. */
 export function signed(value: number, digits: number): string {
   const text = Math.abs(value).toFixed(digits);
   return value < 0 && Number(text) !== 0 ? `−${text}` : text;

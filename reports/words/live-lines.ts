@@ -6,13 +6,13 @@ import { noteInWords } from './notes.ts';
 import { because } from './sentences.ts';
 import { visible } from './untrusted.ts';
 
-/** The harness standing still for less is for the report, which counts it; here it would hide the rest. */
+/** Shorter stalls are left to the report, which counts them; here they would drown out the rest. */
 const worthALineMs = 500;
 
 /** An entry as a plain line; undefined for those that would only flood it. `zeroMs`: the first fault on the run's clock. */
 export type LineTeller = (entry: Entry, zeroMs: number | undefined) => string | undefined;
 
-/** Tells a run in plain lines, for a pipe or a log file. What a fault does to many targets alike is one line. */
+/** Prints a run as plain lines, for a pipe or a log file. What a fault does to many targets alike is one line. */
 export function lineTeller(stamp: 'date and time' | 'time' = 'date and time'): LineTeller {
   let lastEffect = '';
   const names = new ActNames();

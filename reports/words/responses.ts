@@ -12,7 +12,7 @@ export function inForceInWords({ to, inForce, effect, error }: JudgedResponse): 
 
 /**
  * What the responses are worth: when all was well with them and without, each in a sentence. Where there is no run to compare with, how to make
- * one. None for a run that came to no end of its own.
+ * one. Empty for a run that ended early.
  */
 export function worthInWords(run: JudgedRun): string[] {
   const { responses } = run;
@@ -60,7 +60,7 @@ function wellInWords({ minMs, maxMs, onceUndone }: Well): string {
 function soonerInWords(response: Well, nothing: Well): string {
   if (response.onceUndone || response.maxMs === undefined) return 'the response did not help';
   const least = nothing.minMs - response.maxMs;
-  // How long it would have gone on, nobody knows.
+  // How long it would have gone on is unknown.
   const most = nothing.onceUndone || nothing.maxMs === undefined ? Infinity : nothing.maxMs - response.minMs;
   if (least > 0) return `${measuredTime({ min: least, max: most })} sooner`;
   if (most < 0) return `${measuredTime({ min: -most, max: -least })} later`;

@@ -18,7 +18,7 @@ export function responsibility({ run }: JudgedRun): Fact[] {
   ];
 }
 
-/** Whoever runs a drill can set the names of their machine and job; AWS and Kubernetes say themselves whom they have let in. */
+/** Whoever runs a drill can set the names of their machine and job; the AWS and Kubernetes identities come from those services. */
 function runBy({ user, host, ci, aws, kubernetes }: NonNullable<JudgedRun['run']['by']>): string {
   const job = ci && [ci.name, ci.job, ci.url && `(${ci.url})`].filter(Boolean).join(' ');
   return [`${user}@${host}${job ? `, in ${job}` : ''} (claimed)`, aws && `on AWS as ${aws}`, kubernetes && `on Kubernetes as ${kubernetes}`].filter(Boolean).join(', ');

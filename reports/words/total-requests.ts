@@ -11,7 +11,7 @@ export interface TotalRequests {
   /** How many failed how, most frequent first. */
   readonly reasons: JudgedStream['reasons'];
   readonly slices: readonly RequestSlice[];
-  /** In slices, each percentile the least that it can't have been above: buckets tell no more. */
+  /** In slices; each percentile is the tightest upper bound that the buckets allow. */
   readonly latencies: readonly LatencySlice[];
   /** The same of all slices together; null when no request succeeded. */
   readonly latency: LatencySlice | null;

@@ -8,7 +8,7 @@ const unseen =
 
 /**
  * Text from the platform or the drill's author, made fit for one line: line breaks become spaces, and characters that
- * could reorder or hide what stands beside them are spelled out (`\u202e`). The format's own escaping comes after.
+ * could reorder or hide neighbouring text are spelled out (`\u202e`). The format's own escaping comes after.
  */
 export function visible(text: string): string {
   return text.replaceAll(/\s*[\r\n]+\s*/g, ' ').replaceAll('\t', ' ').replaceAll(unseen, spelled);

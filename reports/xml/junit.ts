@@ -18,7 +18,7 @@ export interface TestCase {
   readonly className: string;
   readonly tookMs: number;
   readonly outcome?: {
-    /** failure: it did not hold; error: that could not be told; skipped: it was not run. */
+    /** failure: it did not hold; error: inconclusive; skipped: it was not run. */
     readonly kind: 'failure' | 'error' | 'skipped';
     readonly type: string;
     readonly message: string;
@@ -98,7 +98,7 @@ export function runSuite(run: JudgedRun, name = run.run.drill): TestSuite {
 
 function sloCase(run: JudgedRun, slo: JudgedSlo): TestCase {
   const { verdict, objective, measured, margin, cause, times = [] } = slo;
-  // What recovery took is what a CI system's charts of test times are worth looking at for.
+  // The recovery time is what makes a CI system's charts of test times useful.
   const base = { name: trackedName(slo), className: run.run.drill, tookMs: tookMs(times[0]) };
   if (verdict === 'held') return base;
   const text = [`objective: ${objective}`, `measured: ${measured}`, ...(margin === '' ? [] : [`margin: ${margin}`]), `why: ${reasonOf(slo)}`, `run: ${run.run.id}, seed ${run.run.seed}`].join('\n');
@@ -106,7 +106,7 @@ function sloCase(run: JudgedRun, slo: JudgedSlo): TestCase {
   return { ...base, outcome: { kind, type: verdict, message: `${objective}: ${measured}${margin === '' ? '' : ` (${margin})`}${cause === undefined ? '' : `; ${cause}`}`, text } };
 }
 
-/** Of what had not ended, how long it had lasted at least. */
+/** For something that never ended, its minimum duration. */
 function tookMs(time: MeasuredTime | undefined): number {
   return time === undefined ? 0 : Number.isFinite(time.bestMs) ? time.bestMs : time.length.min;
 }
@@ -120,7 +120,7 @@ function commandCase({ measured, run }: JudgedRun): TestCase[] {
   return [{ ...base, outcome: { kind: measured.exitCode === undefined ? 'error' : 'failure', type: 'command', message, text: `command: ${measured.says}\nrun: ${run.id}` } }];
 }
 
-/** What no SLO tells: that the run was ended early, or has left something broken. */
+/** What no SLO covers: that the run ended early, or left something broken. */
 function endCase(run: JudgedRun): TestCase[] {
   const { verdict, run: about } = run;
   const told = about.outcome === 'finished' && openFaults(run).length === 0 && run.slos.some((slo) => slo.verdict === verdict.value);

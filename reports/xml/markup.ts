@@ -1,12 +1,12 @@
 import { visible, visibleJson } from '../words/untrusted.ts';
 
-/** What stands in an element, made by {@link element} or {@link content}. */
+/** The content of an element, made by {@link element} or {@link content}. */
 export type Xml = string & { readonly xml: unique symbol };
 
 type Attributes = Readonly<Record<string, string | number | undefined>>;
 
 /**
- * An element of XML 1.0. Whatever a text has in it, it is shown and is nothing else.
+ * An element of XML 1.0. Texts are always escaped, whatever they contain.
  *
  * @param attributes those that are undefined are left out
  */
@@ -22,12 +22,12 @@ export function content(text: string): Xml {
   return escaped(visibleJson(text)) as Xml;
 }
 
-/** Lines that are text must not be moved: only those of markup are. */
+/** Only markup is indented: lines of text must not move. */
 function indented(lines: string): string {
   return lines.split('\n').map((line) => (line.trimStart().startsWith('<') ? `  ${line}` : line)).join('\n');
 }
 
-/** Noncharacters are no characters of XML; all other unseen ones have been spelled out before. */
+/** XML doesn't allow noncharacters; all other invisible characters have been spelled out already. */
 function escaped(text: string): string {
   return text
     .replaceAll('&', '&amp;')

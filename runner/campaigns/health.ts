@@ -2,14 +2,14 @@ import { shortName, type Inventory } from '../core/index.ts';
 import { isHealthy } from '../planning/index.ts';
 import { alarmsOf, membersThere, unitsOf } from '../platform/index.ts';
 
-/** Something that the platform lacks to be healthy. */
+/** Something that keeps the platform from being healthy. */
 export interface Lack {
   /** What it is about: `etcd member peer-3`. */
   readonly what: string;
   /** Follows `what` as its predicate, such as `is not ready`, unless it is an error. */
   readonly why: string;
   readonly isError?: true;
-  /** It may be so by intent, and only counts when it was not so before: a node that somebody has cordoned. */
+  /** It may be intentional, like a cordoned node, and only counts if it is new. */
   readonly mayBeMeant: boolean;
 }
 
@@ -21,7 +21,7 @@ export function lacksOf(inventory: Inventory): Lack[] {
   return [...lacksOfEtcd(inventory), ...lacksOfGroups(inventory), ...lacksOfCluster(inventory)];
 }
 
-/** Those that have to be told: all that can't be meant, and what was not so before. */
+/** Those to report: all that can't be intentional, and all that are new. */
 export function newLacks(lacks: readonly Lack[], before: readonly Lack[]): Lack[] {
   const was = new Set(before.map(({ what, why }) => `${what}: ${why}`));
   return lacks.filter(({ what, why, mayBeMeant }) => !mayBeMeant || !was.has(`${what}: ${why}`));

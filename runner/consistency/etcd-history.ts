@@ -6,7 +6,7 @@ export const outcomes = { ok: 0, failed: 1, ambiguous: 2 } as const;
 export const kinds = ['put', 'get', 'range', 'delete', 'txn', 'grant', 'keepalive', 'revoke'] as const;
 export const kindOf = { put: 0, get: 1, range: 2, delete: 3, txn: 4, grant: 5, keepalive: 6, revoke: 7 } as const;
 export const steps = { put: 0, read: 1, delete: 2 } as const;
-/** `before` is what an operation tells of the state that it found, such as put's previous value. */
+/** `before` is the previous state that an operation reports, such as put's previous value. */
 export const branches = { plain: 0, success: 1, failure: 2 } as const;
 export const targets: readonly Target[] = ['value', 'version', 'create', 'mod', 'lease'];
 export const relations: readonly Relation[] = ['=', '!=', '<', '>'];
@@ -14,7 +14,7 @@ export const relations: readonly Relation[] = ['=', '!=', '<', '>'];
 /** A key range without an end. */
 const toTheLast = '\0';
 
-/** What a history's head tells of it. */
+/** The information in a history's header. */
 export type HistoryFacts = Omit<HistoryHead, 'firedrill' | 'version'>;
 
 /**
@@ -46,7 +46,7 @@ export class EtcdHistory {
   readonly succeeded = new Bytes();
   readonly lease = new Ints();
   readonly ttl = new Floats();
-  /** Where it stands in the file. */
+  /** Its position in the file. */
   readonly line = new Ints();
   readonly stepFrom = new Ints();
   readonly compareFrom = new Ints();
@@ -58,7 +58,7 @@ export class EtcdHistory {
   readonly stepHi = new Ints();
   readonly stepValue = new Ints();
   readonly stepLease = new Ints();
-  /** How many were deleted; -1 where it isn't told. */
+  /** How many were deleted; -1 if not reported. */
   readonly stepCount = new Ints();
   readonly stepMore = new Bytes();
   readonly rowFrom = new Ints();

@@ -24,8 +24,8 @@ class OutOfBudget extends Error {}
 /**
  * Reads a history, line by line.
  *
- * @param format `auto` tells it by the first line that says something
- * @throws ExpectedError with file and line where a line is none of its format
+ * @param format `auto` detects it from the first meaningful line
+ * @throws ExpectedError with file and line if a line doesn't fit the format
  */
 export async function readHistory(path: string, format: HistoryFormat | 'auto', budget: Budget): Promise<ReadHistory> {
   let reader: EtcdHistoryReader | JepsenReader | PorcupineReader | undefined = format === 'auto' ? undefined : readerOf(format, path);

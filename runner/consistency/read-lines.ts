@@ -2,7 +2,7 @@ import { closeSync, openSync, readSync } from 'node:fs';
 import { ExpectedError, messageOf } from '../core/index.ts';
 
 const chunkBytes = 1 << 20;
-/** A text of JavaScript holds half a gigabyte. */
+/** A JavaScript string holds at most half a gigabyte. */
 const longestLineBytes = 1 << 28;
 const newline = 10;
 const carriageReturn = 13;
@@ -22,7 +22,7 @@ export function readLines(path: string, each: (line: string, number: number, tor
     let number = 0;
     const give = (text: string): void => {
       if (number === 0 && text.includes('\0')) throw new ExpectedError(`${path} is not text in UTF-8; save it as UTF-8`);
-      // A BOM is no part of the first line.
+      // A BOM isn't part of the first line.
       const lines = (number === 0 && text.charCodeAt(0) === 0xfeff ? text.slice(1) : text).replaceAll(/\r\n?/g, '\n');
       let start = 0;
       for (let stop = lines.indexOf('\n'); stop >= 0; start = stop + 1, stop = lines.indexOf('\n', start)) each(lines.slice(start, stop), (number += 1), false);

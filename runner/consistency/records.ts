@@ -55,7 +55,7 @@ export interface RangeRecord extends Asked {
   readonly serializable?: true;
   readonly at?: number;
   readonly rows?: readonly Row[];
-  /** There were more keys than were asked for: nothing is told of those behind the last. */
+  /** There were more keys than the limit: nothing is known about those after the last. */
   readonly more?: true;
 }
 export interface DeleteRecord extends Asked {
@@ -109,7 +109,7 @@ export interface HashRecord {
 
 export type HistoryRecord = OperationRecord | WatchRecord | HashRecord;
 
-/** A record that isn't one, in words. Whoever reads the file adds where it is. */
+/** An invalid record. The file's reader adds the location. */
 export class BadRecord extends Error {
   override readonly name = 'BadRecord';
 }

@@ -4,21 +4,21 @@ import type { Entry, EntryBodies } from '../journal/index.ts';
 import type { JudgedRun } from '../judging/index.ts';
 import type { OpenFault } from '../recovery/index.ts';
 
-/** What receivers are told, before it is put into the form that each of them takes. */
+/** A notification, before it is put into each receiver's format. */
 export interface Notice {
   /** The same for the same message, however often it comes. */
   readonly id: string;
   readonly about: Occasion;
-  /** UTC, of what it tells of. */
+  /** When the event happened, UTC. */
   readonly at: string;
   readonly run: { readonly id: string; readonly drill: string; readonly title: string; readonly environment: string; readonly seed: number };
   /** One sentence. */
   readonly says: string;
-  /** Of what is not undone alone: nothing is in it once all is. */
+  /** Only in notices about what isn't undone; empty once everything is. */
   readonly broken?: readonly { readonly fault: string; readonly says: string; readonly since: string; readonly tried: string | null }[];
   /** With a verdict: what `firedrill verify --against` compares the journal with. */
   readonly receipt?: string;
-  /** Of a verdict alone. */
+  /** Only with a verdict. */
   readonly verdict?: {
     readonly value: JudgedRun['verdict']['value'];
     readonly exitCode: number;

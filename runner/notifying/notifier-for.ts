@@ -7,15 +7,15 @@ import type { Notifier } from './notifier.ts';
 
 export interface NotifierForOptions {
   readonly mask: Mask;
-  /** firedrill's own. */
+  /** firedrill's version. */
   readonly version: string;
   readonly noticeWords: NoticeWords;
-  /** Writes down what became of a message. */
+  /** Records a message's delivery result. */
   record(body: EntryBodies['notification']): void;
 }
 
 /**
- * Who tells the receivers of an environment what becomes of a run; undefined where it names none. Loaded before the run, so
+ * The notifier for an environment's receivers; undefined if it names none. Loaded before the run, so
  * that nothing has to be loaded during it.
  */
 export async function notifierFor({ notify }: Environment, { mask, version, record, noticeWords }: NotifierForOptions): Promise<Notifier | undefined> {
@@ -26,7 +26,7 @@ export async function notifierFor({ notify }: Environment, { mask, version, reco
 }
 
 /**
- * Tells the receivers of an environment how what a run has left stands, where that is due, and writes that into the run's
+ * Sends an environment's receivers the status of what a run has left, if that is due, and records it in the run's
  * journal. The caller holds the lock, so that nobody else writes there.
  */
 export async function tellWhatIsLeft(run: LeftRun, { notify }: Environment, { mask, version, noticeWords }: Omit<NotifierForOptions, 'record'>): Promise<void> {

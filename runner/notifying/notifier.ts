@@ -9,7 +9,7 @@ import { receiversOf, send, type Post, type Receiver } from './receivers.ts';
 /** How long the end of a run waits for what is still under way. */
 const graceMs = 5_000;
 
-/** Tells the receivers of an environment what becomes of a run, beside it: it waits for none of them. */
+/** Notifies an environment's receivers in the background: the run never waits for them. */
 export interface Notifier {
   /** Takes each entry of the journal as it is written. Never throws, and returns at once. */
   onEntry(entry: Entry): void;
@@ -28,7 +28,7 @@ export interface NotifierOptions {
   readonly clock: Clock;
   /** Takes the secrets out of what is sent. */
   readonly mask: Mask;
-  /** Writes down what became of a message. */
+  /** Records a message's delivery result. */
   record(body: EntryBodies['notification']): void;
   readonly post: Post;
   readonly words: NoticeWords;
@@ -36,11 +36,11 @@ export interface NotifierOptions {
 
 export function createNotifier({ settings, clock, mask, record, post, words }: NotifierOptions): Notifier {
   const receivers = receiversOf(settings, clock);
-  /** What each receiver is still to be told: one after the other, so that a verdict comes after its start. */
+  /** Each receiver's queue: messages go one at a time, so that a verdict comes after its start. */
   const queues = new Map(receivers.map(({ name }) => [name, Promise.resolve()]));
   const givingUp = new AbortController();
   let started: Extract<Entry, { type: 'run.started' }> | undefined;
-  /** What it says of faults: so it is known at its end what is not undone. */
+  /** The journal's entries about faults, to know at the end what isn't undone. */
   const ofFaults: Entry[] = [];
   let plan: Plan | undefined;
   let aborted = false;

@@ -4,7 +4,7 @@ import https from 'node:https';
 const http = process.getBuiltinModule('node:http');
 
 /**
- * Posts JSON to an address, over a connection of its own. A redirect is not followed: nobody is sent anything whom the
+ * Posts JSON to an address, over its own connection. Redirects aren't followed: nothing is sent to anybody whom the
  * environment file doesn't name.
  *
  * @returns the status of the answer
@@ -20,7 +20,7 @@ export function postJson(url: string, { headers, body }: Message, userAgent: str
       headers: { ...headers, 'content-type': 'application/json', 'content-length': Buffer.byteLength(body), 'user-agent': userAgent },
     };
     const request = send(url, options, (answer) => {
-      // What it says besides is nobody's concern, however long it is.
+      // The body is ignored, however long it is.
       answer.on('error', () => undefined).destroy();
       resolve(answer.statusCode ?? 0);
     });

@@ -5,7 +5,7 @@ import type { Message } from './post.ts';
 import { slackMessage } from './slack.ts';
 import { webhookMessage } from './webhook.ts';
 
-/** How long an answer is waited for; how often, and after what pause, it is tried when none comes. Milliseconds. */
+/** The timeout of a request, the number of attempts, and the pause between them. Milliseconds. */
 const attempt = { deadlineMs: 5_000, times: 2, pauseMs: 1_000 };
 
 /** @returns the status of the answer */
@@ -64,7 +64,7 @@ export async function send(receiver: Receiver, notice: Notice, { clock, post }: 
   return why;
 }
 
-/** That it has too much to do, or is broken for the moment; what it refuses it would refuse again. */
+/** Overloaded or temporarily broken; any other refusal would only be repeated. */
 function mayBeTriedAgain(status: number): boolean {
   return status === 429 || status >= 500;
 }

@@ -6,7 +6,7 @@ import { brokenNotice, type Notice, type NoticeWords } from './notice.ts';
 import { receiversOf, send, type Post, type Receiver } from './receivers.ts';
 
 const minuteMs = 60_000;
-/** The pauses between the messages to one receiver; the last of them from then on. */
+/** The intervals between messages to one receiver; the last one repeats. */
 const againAfterMs = [5 * minuteMs, 15 * minuteMs, 60 * minuteMs, 240 * minuteMs];
 
 /** What a receiver is to be told now, of what a run has left. */
@@ -37,11 +37,11 @@ export interface RemindOptions {
   readonly clock: Clock;
   readonly mask: Mask;
   readonly post: Post;
-  /** Writes down what became of a message. */
+  /** Records a message's delivery result. */
   record(body: EntryBodies['notification']): void;
 }
 
-/** Sends them, all at a time. */
+/** Sends them all at once. */
 export async function remind(due: readonly Due[], { clock, mask, post, record }: RemindOptions): Promise<void> {
   await Promise.all(due.map(async ({ receiver, notice }) => record({ to: receiver.name, about: notice.about, outcome: await send(receiver, mask.data(notice), { clock, post }) })));
 }

@@ -1,14 +1,14 @@
 import type { Notice } from './notice.ts';
 import type { Message } from './post.ts';
 
-/** Slack takes 3,000 characters in a section, and 50 blocks; a room wants a few lines. */
+/** Slack allows 3,000 characters in a section, and 50 blocks; a channel only wants a few lines. */
 const mostCharacters = 2_500;
 const mostSlos = 12;
 
 const signs: Readonly<Record<string, string>> = { held: '✅', broken: '❌', inconclusive: '❔' };
 const ofOccasion = { start: '▶️', abort: '🛑', broken: '⚠️' } as const;
 
-/** A notice as an incoming webhook of Slack takes it; `text` is for what shows no blocks. */
+/** A notice for a Slack incoming webhook; `text` is the fallback for clients that show no blocks. */
 export function slackMessage(notice: Notice): Message {
   const { run, about, says, verdict, broken, receipt } = notice;
   const sign = verdict ? signs[verdict.value]! : broken?.length === 0 ? '✅' : ofOccasion[about as keyof typeof ofOccasion];

@@ -14,8 +14,8 @@ export interface WeaknessFound {
   /** The last of them. */
   readonly last: When;
   /**
-   * `addressed`: the same drill held later, on the same platform. `drill changed`: a drill of this name held, which broke, watched
-   * or asked for something else.
+   * `addressed`: the same drill held later, on the same platform. `drill changed`: a drill of this name held, but its faults, probes
+   * or SLOs were different.
    */
   readonly state: 'open' | 'addressed' | 'drill changed';
   /** The run that held; null while it is open. */
@@ -40,7 +40,7 @@ export interface DrillCoverage {
 
 /** What an auditor gets to read. Plain data. */
 export interface Evidence {
-  /** UTC: what began from then until then. */
+  /** UTC: covers the runs that began in this period. */
   readonly from: string;
   readonly until: string;
   /** Newest first. */
@@ -50,9 +50,9 @@ export interface Evidence {
   readonly coverage: readonly DrillCoverage[];
   /** Those that are open first. */
   readonly findings: readonly WeaknessFound[];
-  /** Faults that no undo was seen to have worked for, by run. */
+  /** Faults without a verified undo, by run. */
   readonly leftBroken: readonly { readonly run: string; readonly says: string }[];
-  /** Folders of which nothing can be told, each with the reason. */
+  /** Folders that can't be read, each with the reason. */
   readonly odd: readonly { readonly folder: string; readonly why: string }[];
 }
 

@@ -1,7 +1,7 @@
 import type { VerifiedRun } from '../../journal/index.ts';
 import type { DayFacts } from '../gameday/judge-day.ts';
 
-/** What an auditor is told of a game day. Plain data. */
+/** A game day, summarised for an auditor. Plain data. */
 export interface HeldDay {
   readonly day: string;
   readonly title: string;
@@ -14,7 +14,7 @@ export interface HeldDay {
   readonly people: readonly string[];
   /** The runs of its drills. */
   readonly runs: readonly string[];
-  /** Whether its journal is as it was written. */
+  /** Whether its journal is unmodified. */
   readonly record: VerifiedRun;
 }
 

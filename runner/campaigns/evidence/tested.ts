@@ -5,7 +5,7 @@ import type { Approval, DrillOrigin, RunBy, VerifiedRun } from '../../journal/in
 import type { JudgedRun, VerdictValue } from '../../judging/index.ts';
 import { environmentNameOf } from '../gate/baseline.ts';
 
-/** What an auditor is told of one run. Plain data. */
+/** One run, summarised for an auditor. Plain data. */
 export interface TestedRun {
   readonly run: string;
   readonly drill: string;
@@ -14,7 +14,7 @@ export interface TestedRun {
   readonly why: string;
   readonly tags: readonly string[];
   readonly environment: string;
-  /** Stands for the platform, whatever its file is called. */
+  /** Identifies the platform, whatever its file is called. */
   readonly platform: string;
   /** What the platform is, in words: `AWS account 123456789012, eu-west-1`. */
   readonly scope: readonly string[];
@@ -33,9 +33,9 @@ export interface TestedRun {
   readonly objectives: readonly { readonly name: string; readonly objective: string; readonly verdict: VerdictValue; readonly measured: string; readonly why: string }[];
   /** Faults that were never seen to be undone. */
   readonly leftBroken: readonly string[];
-  /** Stands for what was broken, watched and asked for: of two runs with the same one, the later tries the earlier again. */
+  /** A fingerprint of faults, probes and SLOs: of two runs with the same one, the later is a retest of the earlier. */
   readonly asked: string;
-  /** Whether its journal is as it was written. */
+  /** Whether its journal is unmodified. */
   readonly record: VerifiedRun;
 }
 
@@ -45,7 +45,7 @@ export function testedRun(judged: JudgedRun, record: VerifiedRun): TestedRun {
   return {
     run: run.id, drill: run.drill, title: run.title, why: run.why, tags: run.tags,
     environment: environmentNameOf(judged),
-    // Each lab is a platform of its own, and all are alike.
+    // Each lab is a separate platform, but all are alike.
     platform: environment.enter ? 'lab' : platformKey(environment),
     scope: scopeOf(environment),
     startedAt: run.startedAt, endedAt: run.endedAt,

@@ -27,7 +27,7 @@ export function readName(text: string): { readonly who: string; readonly said?: 
   return said ? { who, said } : { who };
 }
 
-/** What each of those who answered said last: who answers again has changed their mind. */
+/** Each person's latest answer: answering again overrides the earlier one. */
 export function lastAnswers(answers: readonly Answer[]): Answer[] {
   return [...new Map(answers.map((answer) => [answer.who.toLowerCase(), answer])).values()];
 }

@@ -23,7 +23,7 @@ export interface DayJournalOptions {
   readonly clock: Clock;
   /** Takes the secrets out of each entry. */
   readonly mask: Pick<Mask, 'data'>;
-  /** Goes on with the journal that is there. */
+  /** Continues the existing journal. */
   readonly again?: boolean;
 }
 
@@ -65,7 +65,7 @@ export async function openDay({ folder, clock, mask, again = false }: DayJournal
 }
 
 /**
- * Reads a day's journal. A last line that is cut short is left out, and so is one that stands there again.
+ * Reads a day's journal. Skips a truncated last line, and duplicate lines.
  *
  * @param folder the day's folder
  * @throws ExpectedError when there is none, or it doesn't begin as a day's journal does

@@ -17,7 +17,7 @@ export interface DayRun {
   readonly firstFaultAt: string | null;
   readonly verdict: Pick<JudgedRun['verdict'], 'value' | 'exitCode' | 'headline' | 'figure'>;
   readonly slos: readonly Pick<JudgedSlo, 'name' | 'verdict' | 'objective' | 'measured' | 'margin' | 'reason'>[];
-  /** Whether it came to its own end. */
+  /** Whether it ran to completion. */
   readonly ended: boolean;
   /** The ids of faults that may still be in place. */
   readonly open: readonly string[];
@@ -50,13 +50,13 @@ export interface DayBodies {
     unattended: boolean;
   };
   'day.resumed': { by: string; command: string; unattended: boolean };
-  /** Who leads from here on; journals of before have none. */
+  /** The lead from here on; older journals don't have it. */
   lead: { who: string };
   announcement: { text: string };
   /** `step` null: about the day as a whole. */
   question: { step: number | null; about: Asked; text: string };
   answer: { step: number | null } & Answer;
-  /** `by`: those who answered, or --yes, or nobody where none was there to answer. */
+  /** `by`: those who answered, or --yes, or nobody if no one was there. */
   decision: { step: number | null; about: Asked; go: boolean; by: 'people' | '--yes' | 'nobody' };
   /** `ofMs`: its whole length, where this is what was left of it. `by`: who wanted it, where the day had not planned one. */
   pause: { step: number | null; forMs: number; ofMs?: number; by?: string };
@@ -69,9 +69,9 @@ export interface DayBodies {
   'drill.running': { step: number; run: string };
   /** `faultAt`: UTC, as the run's journal has it. */
   'drill.broke': { step: number; faultAt: string; says: string };
-  /** `code` null when the process was killed, by `signal`; `said`: its last words, where it had no run to judge. */
+  /** `code` is null if the process was killed, by `signal`; `said`: its last output, if there was no run to judge. */
   'drill.ended': { step: number; code: number | null; signal: string | null; run: DayRun | null; said: readonly string[] };
-  /** Nothing is broken any more by a drill that may have left something when it ended; `run`: what its own journal says since. */
+  /** What a drill may have left broken has since been restored; `run`: what its own journal says now. */
   'drill.restored': { step: number; run: DayRun };
   /** `code`: what that counts as among the exit codes of the day. */
   'step.skipped': { step: number; because: SkippedFor; why: string; code: number };

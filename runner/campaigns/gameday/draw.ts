@@ -9,7 +9,7 @@ export interface Candidate {
   readonly tags: readonly string[];
 }
 
-/** Something of the day, in its order. */
+/** A step of the day. */
 export type PlannedStep = PlannedDrill | PlannedPause | PlannedQuestion;
 
 export interface PlannedDrill {
@@ -57,9 +57,9 @@ export function drawDrills(draw: Draw, candidates: readonly Candidate[], rng: Rn
 
 /** What the drills of a file are called by, and what they are. */
 export interface Drills {
-  /** That the file names, by its word for it. */
+  /** The drills that the file names, keyed as it names them. */
   named(drill: string): Candidate;
-  /** Of which a draw by tag takes some. */
+  /** The candidates for a draw by tag. */
   readonly catalogue: readonly Candidate[];
 }
 
@@ -73,7 +73,7 @@ export function planDay(gameday: Gameday, drills: Drills, seed: number): Planned
   if (!gameday.drills) throw new ExpectedError(`game day ${gameday.name} has no drills, only a schedule: firedrill gameday schedule`);
   const rng = seeded(seed);
   const steps = gameday.drills.flatMap((step) => stepsOf(step, gameday, drills, rng));
-  // After all draws, so that a question or a pause more changes no target.
+  // After all draws, so that an extra question or pause changes no target.
   return steps.map((step) => (step.kind === 'drill' ? { ...step, seed: Math.floor(rng.next() * 2 ** 32) } : step));
 }
 

@@ -22,7 +22,7 @@ export interface JudgedDay {
     readonly ledBy: readonly string[];
     /** All who led or answered, by name. */
     readonly people: readonly string[];
-    /** Who had to be told. */
+    /** Who had to be notified. */
     readonly tell: readonly { readonly who: string; readonly where?: string | undefined }[];
     readonly firedrillVersion: string;
     readonly nodeVersion: string;
@@ -46,7 +46,7 @@ export interface JudgedDay {
 }
 
 export interface DayDrill {
-  /** Where it stands among the day's drills, from 1. */
+  /** Its position among the day's drills, from 1. */
   readonly number: number;
   readonly planned: PlannedDrill;
   /** `died`: it began, and its end is not known. */
@@ -94,7 +94,7 @@ export interface DrillFacts extends Omit<DayDrill, 'why'> {
   readonly because: MomentFacts<EntryOf<'step.skipped' | 'drill.ended'>> | null;
 }
 
-/** An entry, with what others tell about it. */
+/** An entry, with context from other entries. */
 export interface MomentFacts<Entry extends DayEntry = DayEntry> {
   readonly entry: Entry;
   /** The step that it is about; null for the day as a whole. */
@@ -106,7 +106,7 @@ export interface MomentFacts<Entry extends DayEntry = DayEntry> {
 }
 
 /**
- * Tells what a day came to. Takes a journal that was cut off anywhere behind its first entry: then the day did not end.
+ * Works out a day's result. Accepts a journal cut off anywhere after its first entry: then the day did not end.
  *
  * @throws ExpectedError when there is no `day.started` at the beginning
  */
@@ -160,12 +160,12 @@ function answersBefore(entry: DayEntry, entries: readonly DayEntry[]): Answer[] 
   return before.slice(before.findLastIndex(({ type }) => type === 'question') + 1).flatMap((one) => (one.type === 'answer' ? [one] : []));
 }
 
-/** The clock on the wall may have been set back during the day: all times as if it had not been. */
+/** The wall clock may have been set back during the day: returns all times as if it hadn't been. */
 function onOneClock(entries: readonly DayEntry[], first: DayEntry): DayEntry[] {
   let reachedMs = -Infinity;
   return entries.map((entry) => {
     const writtenMs = Date.parse(entry.at);
-    // Journals of before know no other clock: nothing was earlier than what stands before it.
+    // Older journals have no other clock, so assume that no entry is earlier than the one before it.
     const atMs = Math.max(reachedMs, Date.parse(timeOf(entry, first)));
     if (Number.isNaN(atMs)) return entry;
     reachedMs = atMs;
@@ -194,7 +194,7 @@ function drillsOf(entries: readonly DayEntry[], steps: readonly PlannedStep[]): 
     const exitCode = restored && ended?.code === exitCodes.notUndone ? exitCodes[restored.run.verdict.value] : (ended?.code ?? skipped?.code ?? null);
     const base = { number: index + 1, planned, skippedFor: skipped?.because ?? null, exitCode, run, runId, mayBeLeft, answers };
     if (skipped) return { ...base, state: 'skipped', because: momentOf(skipped, steps, entries) };
-    // Refused after all: what people said go to was no longer what would have been hit.
+    // Refused after all: the targets were no longer those that people had said go to.
     const isRefused = ended?.run === null && (ended.code === exitCodes.refused || ended.code === exitCodes.badInput);
     if (isRefused) return { ...base, state: 'skipped', skippedFor: 'refused', because: momentOf(ended, steps, entries) };
     if (ended) return { ...base, state: ended.code === null ? 'died' : 'run', because: ended.run && ended.code !== null ? null : momentOf(ended, steps, entries) };

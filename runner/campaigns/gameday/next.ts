@@ -1,7 +1,7 @@
 import type { OnBroken } from '../../../scenarios/gameday.ts';
 import { exitCodes } from '../../core/index.ts';
 
-/** What is done after a drill: the next, a question first, or nothing any more today. */
+/** What follows a drill: the next one, a question, or the end of the day. */
 export type Next = 'go-on' | 'ask' | 'stop';
 
 /**

@@ -5,7 +5,7 @@ import type { PlannedStep } from './draw.ts';
 export interface DayProgress {
   /** The first step that the day has not come to yet. */
   readonly next: number;
-  /** A drill that had begun, and of which the day's journal knows no end. */
+  /** A drill that began, but has no end in the day's journal. */
   readonly cutOff: { readonly step: number; readonly run: string | null } | null;
   /** Drills that were a no-go, or fell outside the hours: they may still be run. */
   readonly postponed: readonly number[];
@@ -47,7 +47,7 @@ function stateAfter(entry: DayEntry, steps: readonly PlannedStep[]): { readonly 
   }
 }
 
-/** Whether there is anything to go on with. */
+/** Whether there is anything left to resume. */
 export function isAnythingLeft(entries: readonly DayEntry[]): boolean {
   const { steps } = entries[0] as DayEntry & { type: 'day.started' };
   const { next, cutOff, postponed } = progressOf(entries);
@@ -56,7 +56,7 @@ export function isAnythingLeft(entries: readonly DayEntry[]): boolean {
 
 /**
  * What is left of a planned pause that had begun, in milliseconds; null when it had not. It stands still after the day was
- * interrupted. When the day was killed, nobody knows since when, and people go by the clock on the wall: it went on.
+ * interrupted. If the day was killed, nobody knows when, and people go by the wall clock, so the pause kept running.
  */
 export function pauseLeftMs(entries: readonly DayEntry[], step: number): number | null {
   const began = entries.findLast((entry) => entry.type === 'pause' && entry.step === step);

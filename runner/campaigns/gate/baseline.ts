@@ -16,16 +16,16 @@ const drill = z.strictObject({
   drill: z.string(),
   environment: z.string(),
   firedrill: z.string(),
-  /** What tells the platform from others of its name; baselines of before have none. */
+  /** Distinguishes the platform from others of the same name; older baselines don't have it. */
   platform: z.record(z.string(), z.string()).optional(),
   /** How it was measured: `measureOf`. */
   measure: z.string(),
   runs: z.int().min(1),
-  /** By the SLO's name, then by what of it. */
+  /** By the SLO's name, then by figure. */
   times: z.record(z.string(), z.record(z.string(), time)),
   /** What each step of the recovery took by itself, by fault and step, sorted: names the step behind a slowdown. */
   steps: z.record(z.string(), z.record(z.string(), z.array(z.number().min(0)))).optional(),
-  /** Why runs were taken that a baseline is not made of, newest last. */
+  /** Why runs were accepted that wouldn't normally make a baseline, newest last. */
   accepted: z.array(z.strictObject({ on: z.string(), what: z.string(), why: z.string() })).optional(),
 });
 
@@ -35,7 +35,7 @@ export const baselineSchema = z.strictObject({ schemaVersion: z.literal(1), dril
 export type Baseline = z.output<typeof baselineSchema>;
 export type DrillBaseline = z.output<typeof drill>;
 
-/** @throws ExpectedError when it is none */
+/** @throws ExpectedError if it isn't a baseline */
 export function parseBaseline(text: string, file: string): Baseline {
   const wrong = (why: string): ExpectedError => new ExpectedError(`${file} is not a baseline (${why}); make one with: firedrill baseline update`);
   let value: unknown;
@@ -62,7 +62,7 @@ export function environmentNameOf({ environment }: Pick<JudgedRun, 'environment'
   return environment.enter ? 'lab' : environment.name;
 }
 
-/** Why times of these two can't be compared, as they are of two platforms; undefined where nothing says so. */
+/** Why the two can't be compared, if they are from different platforms; undefined if nothing suggests that. */
 export function otherPlatform(before: Pick<DrillBaseline, 'environment' | 'platform'>, now: Pick<DrillBaseline, 'environment' | 'platform'>): NotCompared | undefined {
   if (before.environment !== now.environment) return { code: 'other-platform', what: null, before: before.environment, now: now.environment };
   const [what] = Object.keys({ ...before.platform, ...now.platform }).filter((key) => before.platform && now.platform && before.platform[key] !== now.platform[key]);
@@ -70,7 +70,7 @@ export function otherPlatform(before: Pick<DrillBaseline, 'environment' | 'platf
 }
 
 /**
- * What a drill's runs measured, as a baseline tells it.
+ * What a drill's runs measured, in the form of a baseline.
  *
  * @param runs held ones of one drill, at least one
  */
@@ -100,7 +100,7 @@ export interface NamedSample {
   readonly sample: Sample;
 }
 
-/** The times of each SLO over some runs of one drill; a run that doesn't tell one is left out of it. */
+/** The times of each SLO over several runs of one drill; runs that didn't measure a time are left out of it. */
 export function samplesOf(runs: readonly JudgedRun[]): NamedSample[] {
   const found = new Map<string, { slo: string; of: string; values: number[]; errors: number[] }>();
   for (const { slos } of runs) {
@@ -117,7 +117,7 @@ export function samplesOf(runs: readonly JudgedRun[]): NamedSample[] {
   return [...found.values()].map(({ slo, of, values, errors }) => ({ slo, of, sample: { values, plusMinus: median(errors) } }));
 }
 
-/** The step in which figures with such an error are told: 10 ms for 27 ms, 100 ms for 250 ms. At least a tenth of a millisecond. */
+/** The rounding step for figures with this error: 10 ms for 27 ms, 100 ms for 250 ms. At least a tenth of a millisecond. */
 export function stepOf(plusMinusMs: number): number {
   return Math.max(0.1, 10 ** Math.floor(Math.log10(Math.max(plusMinusMs, 0.1))));
 }

@@ -50,7 +50,7 @@ function measured(runs: readonly EndedRun[], drill: GateDrill): JudgedRun[] {
   return runs.flatMap((run) => (run.drill === drill && run.judged && isMeasurement(run.judged) ? [run.judged] : []));
 }
 
-/** A run that was ended early cut its recovery off: that it did not come says nothing. */
+/** A run that ended early cut its recovery short, so a missing recovery says nothing. */
 function isMeasurement({ run, faults }: JudgedRun): boolean {
   return run.outcome === 'finished' && faults.length > 0;
 }
@@ -62,7 +62,7 @@ function whyNot(drill: GateDrill, run: JudgedRun, before: DrillBaseline | undefi
   return otherPlatform(before, { environment: environmentNameOf(run), platform: run.run.platform });
 }
 
-/** Both are told in the same steps: what was rounded away in one must not make a difference. */
+/** Both are rounded to the same step, so that rounding can't make a difference. */
 function pairsOf(drill: GateDrill, before: DrillBaseline, samples: ReturnType<typeof samplesOf>): Pair[] {
   return samples.flatMap(({ slo, of, sample }) => {
     const was = before.times[slo]?.[of];
@@ -74,7 +74,7 @@ function pairsOf(drill: GateDrill, before: DrillBaseline, samples: ReturnType<ty
 }
 
 /**
- * That a gate has enough runs to see a slowdown at all: one that can see none would pass everything.
+ * Checks that a gate has enough runs to detect a slowdown at all: otherwise it would pass everything.
  *
  * @throws ExpectedError with how many it takes
  */

@@ -8,10 +8,10 @@ export interface Conclusion {
   readonly sawNothing: boolean;
 }
 
-/** What a gate comes to: the worst of its drills, of the comparison with the baseline, and of how it ended. */
+/** A gate's result: the worst of its drills, the comparison with the baseline, and how it ended. */
 export function conclude(driven: Driven, comparison: Comparison | null): Conclusion {
   const slower = comparison?.times.filter((time) => time.slower) ?? [];
-  // A gate that was to compare and could compare nothing has not looked.
+  // A gate that should have compared, but couldn't compare anything, has checked nothing.
   const sawNothing = comparison !== null && driven.exitCode === exitCodes.held && driven.runs.length > 0 && comparison.times.every(({ finding }) => finding === 'too few runs');
   const exitCode = mostSevere([driven.exitCode, ...(slower.length > 0 ? [exitCodes.broken] : []), ...(sawNothing ? [exitCodes.inconclusive] : [])]);
   return { exitCode, sawNothing };

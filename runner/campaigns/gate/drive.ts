@@ -12,7 +12,7 @@ export interface GateRunner {
    * @returns also when the run went wrong: its exit code tells
    */
   run(planned: PlannedRun, signal: AbortSignal): Promise<EndedRun>;
-  /** What the environment lacks to be healthy. @throws when it can't be looked at, or `signal` aborts */
+  /** What keeps the environment from being healthy. @throws if it can't be checked, or `signal` aborts */
   look(environment: string | null, signal: AbortSignal): Promise<readonly Lack[]>;
   /** What runs have left open there, each with what to do. */
   left(environment: string | null): Promise<readonly string[]>;
@@ -43,11 +43,11 @@ export interface DriveInput {
   readonly drills: readonly GateDrill[];
   readonly runner: GateRunner;
   readonly failFast: boolean;
-  /** For the whole, in milliseconds; as long as it takes when left out. */
+  /** The limit for the whole gate, in milliseconds; none if left out. */
   readonly withinMs?: number | undefined;
   /** How long an environment may take to be healthy again after a drill. */
   readonly wholeWithinMs: number;
-  /** Ends the gate early, by its user. */
+  /** Aborts when the user ends the gate early. */
   readonly interrupt: AbortSignal;
   onEvent(event: GateEvent): void;
 }
@@ -66,7 +66,7 @@ const lookAgainMs = 2_000;
 
 /**
  * Runs the drills of a gate, round after round, and sees to it that each begins on a healthy environment. What is not
- * run in the end is told, with the reason.
+ * run in the end is reported, with the reason.
  */
 export async function drive(input: DriveInput): Promise<Driven> {
   const { drills, runner, interrupt, withinMs, onEvent } = input;
@@ -111,7 +111,7 @@ export async function drive(input: DriveInput): Promise<Driven> {
     if (input.failFast && ended.exitCode !== exitCodes.held) stop({ code: 'fail-fast', drill: ended.drill.id, exitCode: ended.exitCode });
   };
 
-  /** A run that was ended because the time was over tells nothing; one that its user ended is just that. */
+  /** A run cut off by the time limit proves nothing; one that its user ended counts as interrupted. */
   const asCounted = (ended: EndedRun): EndedRun => {
     if (ended.exitCode !== exitCodes.interrupted || interrupt.aborted || !budget.signal.aborted) return ended;
     return { ...ended, exitCode: exitCodes.inconclusive, cutShortAfterMs: withinMs! };
@@ -142,7 +142,7 @@ export async function drive(input: DriveInput): Promise<Driven> {
     }
   };
 
-  /** Looks until nothing is lacking, or the time is over. */
+  /** Polls until the environment is healthy or the time is up. */
   const settle = async (environment: string | null, before: readonly Lack[], forMs: number): Promise<{ found: readonly Lack[]; told: Unhealthy[] }> => {
     const untilMs = clock.now() + forMs;
     for (let first = true; ; first = false) {
@@ -156,7 +156,7 @@ export async function drive(input: DriveInput): Promise<Driven> {
   const lookOnce = async (environment: string | null, before: readonly Lack[]): Promise<{ found: readonly Lack[]; told: Unhealthy[] }> => {
     try {
       const found = await runner.look(environment, interrupt);
-      // At the start there is nothing to compare with: what may be intentional is taken for that.
+      // At the start there is nothing to compare with, so whatever may be intentional is assumed to be.
       const told = atStart.has(environment) ? newLacks(found, before) : found.filter(({ mayBeMeant }) => !mayBeMeant);
       return { found, told: told.map((lack) => ({ code: 'lack', lack })) };
     } catch (error) {

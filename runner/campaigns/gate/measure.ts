@@ -2,7 +2,7 @@ import { asTracked, type Scenario } from '../../../scenarios/schema.ts';
 import { hashOf } from '../../core/index.ts';
 
 /**
- * Stands for how a drill measures: what it breaks, what it watches and how often, and what each SLO is about, but not what it
+ * A fingerprint of how a drill measures: what it breaks, what it watches and how often, and what each SLO is about, but not what it
  * allows, nor any words. Times of two runs with the same one can be compared.
  *
  * @returns twelve hexadecimal digits

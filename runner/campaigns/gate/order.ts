@@ -2,7 +2,7 @@ import type { GateDrill, PlannedRun } from './result.ts';
 
 /**
  * All runs in their order: round after round, so that what drifts with time hits every drill alike, and within a round as
- * listed, but for what has to come after another.
+ * listed, except where a drill has to come after another.
  */
 export function roundsOf(drills: readonly GateDrill[]): PlannedRun[] {
   const inOrder = ordered(drills);

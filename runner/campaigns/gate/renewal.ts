@@ -1,12 +1,12 @@
 import { differences, fewestRuns, tolerance, type Difference } from '../statistics/differences.ts';
 import { otherPlatform, type DrillBaseline } from './baseline.ts';
 
-/** How many repeats a gate is advised to have: a baseline that is too small for these is no measure. */
+/** The recommended number of repeats for a gate: a baseline that is too small for it is useless. */
 const usualRepeats = 10;
 
-/** Why runs should not become the measure for those to come. */
+/** Why these runs shouldn't become the baseline. */
 export interface Objections {
-  /** Runs that were broken, or could not tell: of how many. */
+  /** How many runs were broken or inconclusive, and out of how many. */
   readonly notHeld: { readonly count: number; readonly of: number } | null;
   /** The times that are slower than in the baseline before. */
   readonly slower: readonly { readonly slo: string; readonly of: string; readonly runs: number; readonly difference: Difference }[];
@@ -15,7 +15,7 @@ export interface Objections {
 }
 
 /**
- * What speaks against a new baseline. A baseline is what was good: taken without a word, a slowdown becomes the new normal.
+ * Objections to a new baseline. A baseline defines what is good: accepted silently, a slowdown becomes the new normal.
  *
  * @param next made of the runs that held
  * @param ran how many there were, with those that did not

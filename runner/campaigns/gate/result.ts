@@ -49,7 +49,7 @@ export interface EndedRun extends PlannedRun {
   readonly tookMs: number;
   /** Null when it left no journal that could be judged: it was refused, or crashed during start-up. */
   readonly judged: JudgedRun | null;
-  /** The last it said, for one without a verdict. */
+  /** Its last output, if it has no verdict. */
   readonly lastWords: string;
   /** It was ended and undone, because the gate's time limit of this length ran out. */
   readonly cutShortAfterMs?: number;
@@ -60,12 +60,12 @@ export interface NotRun extends PlannedRun {
   readonly why: string;
 }
 
-/** A recovery time of now beside that of the baseline. All in milliseconds. */
+/** A current recovery time next to the baseline's. All in milliseconds. */
 export interface ComparedTime extends Difference {
   readonly drill: string;
   /** The SLO's name. */
   readonly slo: string;
-  /** What of it: `recovery`, `p99`. */
+  /** Which figure: `recovery`, `p99`. */
   readonly of: string;
   readonly nowMs: number;
   readonly beforeMs: number;

@@ -13,7 +13,7 @@ export function taggedWith(drills: readonly GateDrill[], tags: readonly string[]
 /** Globs of changed paths, each with the drills or tags that they call for. */
 export type Paths = Readonly<Record<string, readonly string[]>>;
 
-/** @throws ExpectedError where a path calls for what is neither a drill nor a tag */
+/** @throws ExpectedError if a path maps to something that is neither a drill nor a tag */
 export function checkPaths(paths: Paths, drills: readonly GateDrill[], file: string): void {
   const known = new Set(drills.flatMap(({ id, tags }) => [id, ...tags]));
   for (const [glob, words] of Object.entries(paths)) {

@@ -7,14 +7,14 @@ import { median } from '../statistics/median.ts';
 import { allSamples, baselineSamples, stepsOf, type Figures, type Samples } from './samples.ts';
 import type { RunSummary } from './summary.ts';
 
-/** What is put beside what: runs at one time, of one drill or of several. */
+/** One side of a comparison: runs from one time, of one drill or of several. */
 export interface Side {
   readonly name: string;
   /** At least one. */
   readonly runs: readonly RunSummary[];
 }
 
-/** A baseline, which stands before all sides. */
+/** A baseline, which comes before all sides. */
 export interface BaselineSide {
   readonly name: string;
   readonly drills: readonly DrillBaseline[];
@@ -27,7 +27,7 @@ export interface RunsComparison {
   readonly rows: readonly ComparedRow[];
   /** The step that grew most, for each side after the first; null where none did. */
   readonly grown: readonly (GrownStep | null)[];
-  /** What makes the comparison say less than it seems to, one sentence each. */
+  /** Caveats, one sentence each. */
   readonly notes: readonly string[];
 }
 
@@ -42,7 +42,7 @@ export interface ComparedRow {
   readonly kind: 'slo' | 'step';
   /** The SLO's name; for a step of the waterfall its fault and its name. */
   readonly name: string;
-  /** What of it: `recovery`, `p99`, `used` for the part of a limit that was used. */
+  /** Which figure: `recovery`, `p99`, or `used` for the share of a limit that was used. */
   readonly of: string;
   /** Milliseconds, or parts of the limit. */
   readonly unit: 'ms' | 'part';
@@ -59,9 +59,9 @@ export interface ComparedFigure {
   readonly count: number;
   /** How far from it a single value typically may be. */
   readonly plusMinus: number;
-  /** Of a single run: within what the truth lies. */
+  /** For a single run: its error bar. */
   readonly bar?: Bar;
-  /** Of an SLO: how often it came to what. */
+  /** For an SLO: how often it had each verdict. */
   readonly verdicts: Readonly<Record<VerdictValue, number>> | null;
 }
 
@@ -77,7 +77,7 @@ interface Row {
   readonly figures: readonly (Figures | null)[];
 }
 
-/** Two figures that are compared, and of which family: what explains must not make it harder to find what counts. */
+/** Two figures to compare, and their family: explanatory figures must not make it harder to detect those that count. */
 interface Compared {
   readonly now: Sample;
   readonly before: Sample;
@@ -121,7 +121,7 @@ function rowsOf(samples: readonly Samples[]): Row[] {
   });
 }
 
-/** In one test over all that is of a kind. */
+/** One test over all figures of a kind. */
 function changesOf(rows: readonly Row[]): ReadonlyMap<Row, (Change | null)[]> {
   const pairs = new Map(
     rows.map((row) => {

@@ -3,7 +3,7 @@ import { measureOf } from '../gate/measure.ts';
 import { lastRunsOf, type DrillThere } from './same-drill.ts';
 import type { RunSummary } from './summary.ts';
 
-/** Older ones say less and less of the platform as it is. */
+/** Older runs say less and less about today's platform. */
 const mostRuns = 5;
 
 /**

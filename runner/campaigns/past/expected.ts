@@ -41,7 +41,7 @@ function timesOf(told: readonly SummedSlo[]): ExpectedTime[] {
   const names = new Set(told.flatMap(({ times }) => times.map(({ of }) => of)));
   return [...names].flatMap((of) => {
     const lengths = told.flatMap(({ times }) => times.filter((time) => time.of === of).map(({ ms }) => ms));
-    // What once did not end may do so again: no length is expected then.
+    // A recovery that once never ended may do so again: no duration is expected then.
     const next = lengths.every(Number.isFinite) ? nextValue(lengths) : undefined;
     return next ? [{ of, ...next }] : [];
   });

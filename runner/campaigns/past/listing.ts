@@ -29,7 +29,7 @@ export interface Listing {
   readonly areas: readonly AreaScore[];
   /** Newest first. */
   readonly campaigns: readonly ListedCampaign[];
-  /** Folders that are no run's, or of which nothing can be told, each with the reason. */
+  /** Folders that aren't runs, or can't be read, each with the reason. */
   readonly odd: readonly { readonly folder: string; readonly why: string }[];
 }
 

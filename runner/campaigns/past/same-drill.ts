@@ -6,7 +6,7 @@ import type { RunSummary } from './summary.ts';
 export interface DrillThere {
   readonly scenario: Scenario;
   readonly environment: Environment;
-  /** What tells it from others of its name; left out where nothing does, as of labs, which are made anew for each use. */
+  /** Distinguishes it from others of the same name; left out if nothing does, as for labs, which are created for each use. */
   readonly platform?: RunSummary['platform'];
 }
 

@@ -10,11 +10,11 @@ import type { RunSummary } from './summary.ts';
 export interface Figures extends Sample {
   /** One for each value; a baseline keeps none. */
   readonly bars?: readonly Bar[];
-  /** Of an SLO: how often it came to what. */
+  /** For an SLO: how often it had each verdict. */
   readonly verdicts: Readonly<Record<VerdictValue, number>> | null;
 }
 
-/** By kind, name and what of it, as JSON. */
+/** By kind, name and figure, as JSON. */
 export type Samples = ReadonlyMap<string, Figures>;
 
 const exact = { plusMs: 0, minusMs: 0 };

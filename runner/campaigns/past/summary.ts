@@ -10,20 +10,20 @@ export interface RunSummary {
   readonly title: string;
   readonly tags: readonly string[];
   readonly environment: string;
-  /** What tells the platform from others of its name; left out where that isn't known. */
+  /** Distinguishes the platform from others of the same name; left out if unknown. */
   readonly platform?: Readonly<Record<string, string>>;
-  /** Stands for how it measured: runs of which this is the same can be compared. */
+  /** A fingerprint of how it measured: runs with the same one can be compared. */
   readonly measure: string;
   /** UTC, ISO 8601. */
   readonly startedAt: string;
-  /** It is still going on: what it says is only its beginning. */
+  /** It is still running, so these results are partial. */
   readonly running?: true;
   readonly tookMs: number;
   readonly verdict: VerdictValue;
   readonly exitCode: number;
   readonly headline: string;
   readonly score: Score;
-  /** It came to its own end, and broke something: what it measured can be compared. */
+  /** It ran to completion and broke something, so its measurements can be compared. */
   readonly complete: boolean;
   /** Whether etcd was to keep its quorum, by the plan's sum; left out where there was none. */
   readonly keepsQuorum?: boolean;
@@ -33,7 +33,7 @@ export interface RunSummary {
   /** Of a drill with responses. */
   readonly responses?: {
     readonly leftOut: boolean;
-    /** As {@link measure}, whatever was done about the faults: by it runs with and without responses find each other. */
+    /** Like {@link measure}, but ignoring responses: it matches runs with responses to runs without. */
     readonly measure: string;
     readonly well: readonly WellAgain[];
   };

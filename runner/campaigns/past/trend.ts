@@ -7,14 +7,14 @@ import type { RunSummary, SummedTime } from './summary.ts';
 export interface Trend {
   readonly drill: string;
   readonly series: readonly TrendSeries[];
-  /** How many runs are left out, as they did not come to their own end or broke nothing. */
+  /** How many runs are left out because they ended early or broke nothing. */
   readonly leftOut: number;
 }
 
 export interface TrendSeries {
   /** The SLO's name, or `last target whole again`. */
   readonly name: string;
-  /** What of it: `recovery`, `p99`. */
+  /** Which figure: `recovery`, `p99`. */
   readonly of: string;
   /** By time, oldest first; at least one. */
   readonly points: readonly TrendPoint[];
@@ -31,7 +31,7 @@ export interface TrendPoint extends SummedTime {
   readonly limitMs: number | null;
 }
 
-/** How many runs stand for now at most, and with how many before them they are compared. */
+/** How many runs count as recent at most, and how many earlier ones they are compared with. */
 const sizes = { newest: 5, before: 20 } as const;
 
 /** The name of the series that no SLO is about. */

@@ -1,10 +1,10 @@
 import { formatDuration } from '../../../scenarios/duration.ts';
 import type { Clock } from '../../core/index.ts';
 
-/** Less is what clocks are corrected by all the time. */
+/** Smaller steps are routine clock corrections. */
 const toleranceMs = 2_000;
 
-/** A step of the clock on the wall, or a sleep of the machine. */
+/** A step of the wall clock, or a sleep of the machine. */
 export interface ClockStep {
   /** By how much the clock was set, or for how long the machine slept. */
   readonly byMs: number;
@@ -12,10 +12,10 @@ export interface ClockStep {
 }
 
 /**
- * Tells when the clock on the wall was set, and when this machine slept, which its monotonic time counts. A virtual machine that
- * was paused can't know of it: its clock is put forward afterwards, and that is what is told.
+ * Detects when the wall clock was set, and when this machine slept, which its monotonic time counts. A virtual machine that
+ * was paused can't detect that: its clock is put forward afterwards, and that is what is reported.
  *
- * @returns to be asked again and again: the step since it was asked last, or undefined
+ * @returns a function to poll: it gives the step since its last call, or undefined
  */
 export function watchClock(clock: Pick<Clock, 'now' | 'wall' | 'slept'>): () => ClockStep | undefined {
   let aheadMs = clock.wall() - clock.now();

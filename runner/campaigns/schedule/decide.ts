@@ -6,7 +6,7 @@ export interface Missed {
   readonly first: Slot;
   readonly last: Slot;
   readonly count: number;
-  /** A later one of the same was due already: only that is run. */
+  /** A later slot of the same entry was already due: only that one is run. */
   readonly overtaken: boolean;
 }
 
@@ -18,14 +18,14 @@ export interface Decision {
   readonly next: readonly Slot[];
 }
 
-/** Slots that are older are not counted one by one: whoever was down for longer has missed all of them. */
+/** Older slots aren't counted one by one: a scheduler that was down for longer has missed them all. */
 const lookBackMs = 7 * 24 * 3_600_000;
 
 /**
  * What is to be done at a moment. Pure: the same records at the same moment give the same answer, so nothing depends on
  * when the scheduler was started, or on how long it slept.
  *
- * @param nowMs what the clock on the wall says; UTC, milliseconds since 1970
+ * @param nowMs the wall clock; UTC, milliseconds since 1970
  */
 export function decide(recurring: readonly Recurring[], { seen, claimed }: Pick<ScheduleState, 'seen' | 'claimed'>, nowMs: number): Decision {
   const missed: Missed[] = [];

@@ -10,7 +10,7 @@ const slackMs = 2 * 3_600_000;
  *
  * @param out the folder of runs
  * @param sinceMs when it can have begun at the earliest: UTC, milliseconds since 1970
- * @returns its name; undefined when it has not got so far as a journal
+ * @returns its name; undefined if it never wrote a journal
  */
 export async function findRunOf(out: string, seed: number, sinceMs: number): Promise<string | undefined> {
   const earliest = runStamp(sinceMs - slackMs);

@@ -5,14 +5,14 @@ import { platformKey } from '../../environment/index.ts';
 import { entriesIfAny, runStamp, type Entry } from '../../journal/index.ts';
 import { runNames } from '../../recovery/index.ts';
 
-/** What was hit when: of each group, the last time. UTC, milliseconds since 1970. */
+/** When each group was last hit. UTC, milliseconds since 1970. */
 export type Hits = ReadonlyMap<string, { readonly atMs: number; readonly run: string }>;
 
 /** A drill that began earlier than this before a moment has hit nothing after it. */
 const longestRunMs = 24 * 3_600_000;
 
 /**
- * What of a target counts as one: the Auto Scaling Group of a machine, the workload of a pod; where there is none, itself.
+ * The group that a target counts towards: a machine's Auto Scaling Group, a pod's workload, or else the target itself.
  */
 export function groupOf({ kind, group, workload, namespace, name }: Target): string {
   if (group !== undefined) return `group ${group}`;
@@ -42,7 +42,7 @@ export async function recentHits(out: string, sinceMs: number, platform: string)
   const earliest = runStamp(sinceMs - longestRunMs);
   for (const name of await runNames(out)) {
     if (/^\d{8}T\d{6}Z/.test(name) && name < earliest) continue;
-    // A run that has not got so far as a first entry has hit nothing.
+    // A run without a first entry has hit nothing.
     const entries = entriesIfAny(join(out, name));
     const started = entries.find((entry) => entry.type === 'run.started');
     if (!started || platformKey(started.environment) !== platform) continue;
@@ -54,7 +54,7 @@ export async function recentHits(out: string, sinceMs: number, platform: string)
 /**
  * Why what is planned must wait: it would hit a group that was hit a short while ago.
  *
- * @param betweenMs how long is to be between two kills of one group
+ * @param betweenMs the minimum time between two kills in one group
  * @returns undefined when it may go on
  */
 export function tooSoon(faults: readonly Pick<PlannedFault, 'targets'>[], hits: Hits, betweenMs: number, nowMs: number): string | undefined {

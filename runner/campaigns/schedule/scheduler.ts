@@ -7,12 +7,12 @@ import type { Recurring, Slot } from './slots.ts';
 import type { StateFile } from './state-file.ts';
 import { stateOf, type OpenSlot } from './state.ts';
 
-/** The clock on the wall is looked at this often at least: no timer knows that it was set, or that the machine slept. */
+/** The wall clock is checked at least this often: timers don't notice that it was set, or that the machine slept. */
 const lookEveryMs = 30_000;
 /** A clock that is behind the last record by less was only corrected. */
 const behindMs = 2_000;
 
-/** How the run of a slot came out; of one that was skipped `exit` is what refused it, if that is worth a failure. */
+/** The outcome of a slot's run; for a skipped slot, `exit` is the refusal's code, if that should count as a failure. */
 export type SlotEnd = { readonly exit: number } | { readonly skipped: string; readonly exit?: number };
 
 export interface SchedulerInput {
@@ -29,7 +29,7 @@ export interface SchedulerInput {
   look(open: OpenSlot): Promise<{ readonly run?: string; readonly todo: string }>;
   /** A line for people. */
   note(text: string): void;
-  /** Ends when all that was due has had its slot, in place of waiting for the next: whatever recurs is run once at most. */
+  /** Ends once all that was due has run, instead of waiting for the next slot: each entry runs at most once. */
   readonly once?: boolean;
 }
 
@@ -74,7 +74,7 @@ export async function runSchedule(input: SchedulerInput): Promise<number[]> {
       continue;
     }
     const startMs = next[0]?.startMs ?? Infinity;
-    // Within the jitter of a slot that was due: once waits for that, and for nothing else.
+    // Within the jitter of a slot that was due: `once` waits for that, and for nothing else.
     if (once && !next.some((one) => one.atMs <= nowMs && mayRun(one))) break;
     await pause(clock, Math.min(lookEveryMs, startMs - nowMs), stop);
   }
@@ -82,7 +82,7 @@ export async function runSchedule(input: SchedulerInput): Promise<number[]> {
   return exits;
 }
 
-/** Says what another scheduler has left, and that this one is at work. */
+/** Reports what an earlier scheduler has left, and records that this one has started. */
 async function start({ recurring, state, clock, look, note, once = false }: SchedulerInput): Promise<void> {
   const before = stateOf(state.records);
   for (const open of before.open) {
@@ -98,7 +98,7 @@ async function start({ recurring, state, clock, look, note, once = false }: Sche
     await state.append({ type: 'clock', byMs: nowMs - before.lastMs, says });
   }
   const entries = recurring.map(({ name, cron, timeZone, jitterMs, lateMs }) => {
-    // Whoever is started by a timer of the same slot comes a little after it.
+    // A scheduler started by a timer for the same slot comes up a little after it.
     const sinceMs = once ? nowMs - jitterMs - lateMs : nowMs;
     return { name, cron, timeZone, jitterMs, lateMs, since: timeOf(sinceMs) };
   });

@@ -1,14 +1,14 @@
 import { cronOf } from '../../../scenarios/cron.ts';
 import { momentOf, seeded, seedFor, utcOf, wallTimeAt, type WallTime } from '../../core/index.ts';
 
-/** What comes again and again. */
+/** A recurring entry of a schedule. */
 export interface Recurring {
   readonly name: string;
   /** Five fields; see `cronProblem`. */
   readonly cron: string;
-  /** In which the expression is told; of the IANA database. */
+  /** The expression's time zone, from the IANA database. */
   readonly timeZone: string;
-  /** Each run begins up to this much after its slot, by chance. */
+  /** Each run begins after a random delay of up to this much. */
   readonly jitterMs: number;
   /** How long after that it may still begin; then it is missed. */
   readonly lateMs: number;
@@ -18,7 +18,7 @@ export interface Recurring {
 export interface Slot {
   /** The same whenever it is worked out, on every machine: `weekly@2026-10-25T01:30[Europe/London]`. */
   readonly key: string;
-  /** Whose it is, by its name. */
+  /** The name of its entry. */
   readonly of: string;
   /** What the clocks of its zone show then. */
   readonly wall: WallTime;
@@ -28,7 +28,7 @@ export interface Slot {
   readonly startMs: number;
   /** From when on it counts as missed. */
   readonly lateFromMs: number;
-  /** What the expression says, where the clocks never show that on this day. */
+  /** The scheduled time, if the clocks skip it that day. */
   readonly asked?: WallTime;
 }
 
@@ -37,7 +37,7 @@ const mostShiftMs = 3 * 3_600_000;
 
 /**
  * The slots of one recurring thing after a moment, in order, without an end unless the expression has one. What counts is
- * what the clocks on the walls show. A time that they show twice is one slot, the first; one that they skip is due at the
+ * local time. A time that occurs twice is one slot, the first; one that the clocks skip is due at the
  * moment at which they are put forward past it; slots that fall onto one moment are one.
  */
 export function* slotsAfter(recurring: Recurring, afterMs: number): Generator<Slot, void> {

@@ -21,7 +21,7 @@ export interface StateFile {
 }
 
 /**
- * Reads what a schedule has written down. A last line that is cut short is left out: its writer died at it.
+ * Reads a schedule's records. A truncated last line is skipped: its writer died while writing it.
  *
  * @param folder the state folder; one that isn't there has no records
  * @throws ExpectedError when a line before the last is not a record

@@ -1,12 +1,12 @@
 import type { RecordOf, ScheduleRecord } from './record.ts';
 
-/** What a schedule's records come to. Times UTC, in milliseconds since 1970. */
+/** The state that a schedule's records add up to. Times are UTC, in milliseconds since 1970. */
 export interface ScheduleState {
-  /** Of each recurring thing, what it recurs by, and until when its slots have been looked at. */
+  /** For each entry: its recurrence, and up to when its slots have been handled. */
   readonly seen: ReadonlyMap<string, { readonly recurs: string; readonly untilMs: number }>;
   /** Slots that were claimed: none of them is ever run again. */
   readonly claimed: ReadonlySet<string>;
-  /** Claimed, and not ended: somebody is at it, or has died at it. */
+  /** Claimed but not ended: its scheduler is running it, or has died. */
   readonly open: readonly OpenSlot[];
   /** The last drills that ended, by drill. */
   readonly last: ReadonlyMap<string, RecordOf<'finished'>>;
@@ -44,7 +44,7 @@ export function stateOf(records: readonly ScheduleRecord[]): ScheduleState {
         started = record;
         break;
       case 'clock':
-        // What comes a second time is looked at a second time; what was claimed stays claimed.
+        // A period that repeats is examined again; what was claimed stays claimed.
         for (const [name, { recurs, untilMs }] of seen) seen.set(name, { recurs, untilMs: Math.min(untilMs, Date.parse(record.at)) });
         break;
       case 'claimed':

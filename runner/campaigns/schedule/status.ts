@@ -9,7 +9,7 @@ import { stateOf } from './state.ts';
 export interface Status {
   /** Left out where no state was named. */
   readonly schedule?: {
-    /** The scheduler that is at work: its process, or null. */
+    /** The process of the running scheduler, or null. */
     readonly scheduler: { readonly pid: number; readonly host: string; readonly since: string } | null;
     readonly next: readonly NextSlot[];
     /** Slots that were claimed and have not ended, by their keys. */
@@ -23,11 +23,11 @@ export interface Status {
   readonly underWay: readonly string[];
   /** What those have broken, and undo themselves. */
   readonly breaking: readonly Breaking[];
-  /** Runs of this machine that are of another folder and another environment: they are named, and nobody here has to see to them. */
+  /** Runs on this machine with another folder and environment: they are listed, but need no action here. */
   readonly elsewhere: readonly { readonly run: string; readonly environment: string; readonly folder: string; readonly underWay: boolean }[];
   /** What nobody is going to undo. */
   readonly broken: readonly Broken[];
-  /** What could not be looked at. */
+  /** What couldn't be checked. */
   readonly unknown: readonly string[];
 }
 
@@ -46,7 +46,7 @@ export interface LastRun {
   readonly drill: string;
   readonly run: string;
   readonly at: string;
-  /** It is still going on: verdict and exit code are those of its beginning. */
+  /** It is still running: verdict and exit code are provisional. */
   readonly running?: true;
   readonly verdict: VerdictValue;
   readonly exitCode: number;

@@ -10,7 +10,7 @@ export const promisedErrorRate = 0.01;
 /** What the test is set to: a fifth is kept in reserve, as two days are never quite alike. */
 const errorRate = 0.008;
 
-/** The difference that a comparison should be able to tell, as a part of what it was; also what is tolerated where nobody says. */
+/** The difference that a comparison should be able to detect, relative to the old value; also the default tolerance. */
 export const tolerance = 0.1;
 
 /** More runs than this on each side are not proposed: they take a night. */
@@ -19,7 +19,7 @@ const mostProposed = 30;
 /** Figures of one kind, one from each run: lengths of time in milliseconds, or parts of a limit. */
 export interface Sample {
   readonly values: readonly number[];
-  /** How far from its best figure a value may typically be: what can't be told apart by the probe that measured it. */
+  /** The typical error of a value: the resolution of the probe that measured it. */
   readonly plusMinus: number;
 }
 
@@ -36,13 +36,13 @@ export interface Difference {
   readonly finding: Finding;
   /** The typical difference between a value of now and one of before; negative when it became quicker. */
   readonly by: number;
-  /** As a part of what it was; null where that was nothing. */
+  /** Relative to the old value; null if that was zero. */
   readonly byPart: number | null;
   /** 95%; null with too few runs for one. */
   readonly interval: Bar | null;
   /** How likely the values would be so much higher by chance alone; null where the difference is too small to matter. */
   readonly p: number | null;
-  /** With too few runs: how many more would tell a difference of 10%; null where {@link mostProposed} on each side would not. */
+  /** With too few runs: how many more would detect a difference of 10%; null if even {@link mostProposed} on each side wouldn't. */
   readonly more: { readonly now: number; readonly before: number } | null;
 }
 
@@ -81,7 +81,7 @@ function compare({ now, before, tolerated }: Pair): Omit<Difference, 'finding' |
   };
 }
 
-/** Taken from samples that scatter as these do: with as few as there are it is a guess, and said as one. */
+/** Assumes the scatter of these samples: with so few it is a guess, and is presented as one. */
 function moreRuns({ now, before }: Pair, mostChance: number): Difference['more'] {
   const was = median(before.values);
   const scatter = [now, before]
@@ -99,10 +99,10 @@ function moreRuns({ now, before }: Pair, mostChance: number): Difference['more']
 }
 
 /**
- * How many runs it takes at least so that a slowdown could be told at all, when so many times are compared with so many runs of
+ * The minimum number of runs for detecting any slowdown, given the number of times compared and the number of runs from
  * before. Fewer could pass everything and see nothing.
  *
- * @returns undefined when no number of runs is enough: there are too few of before
+ * @returns undefined if no number is enough, because there are too few earlier runs
  */
 export function fewestRuns(before: number, comparisons: number): number | undefined {
   const most = 200;

@@ -12,8 +12,8 @@ const alikeMs = 100;
 const leastSpread = 0.1;
 
 /**
- * Within what the next of some lengths of time lies, 19 times of 20, if it comes about as these did. Lengths of time vary by factors
- * and not by sums: it is Student's interval for one more value, of their logarithms.
+ * The 95% prediction interval for the next of a series of durations, if nothing changes. Durations vary by factors
+ * rather than by sums, so this is Student's interval on their logarithms.
  *
  * @param lengthsMs finite; the newest first
  * @returns undefined with too few of them

@@ -5,7 +5,7 @@ import { tailOf } from './rank-test.ts';
 /** What may lie outside of an interval, on each side. */
 const outside = 0.025;
 
-/** By how much values of one sample typically lie above those of another, and within what that is true. */
+/** How far the values of one sample typically lie above those of another, with a confidence interval. */
 export interface Shift {
   readonly by: number;
   /** 95%; null with too few values for one. */

@@ -10,7 +10,7 @@ import { judgeWatches } from './watch.ts';
 
 /**
  * All checks of a history of etcd, each with its own verdict. Linearizability first, which is about linearizable operations
- * alone: what watches and serializable reads tell is used to find a solution, never to deny one.
+ * alone: what watches and serializable reads report is used to find a solution, never to rule one out.
  */
 export function checkEtcd(history: EtcdHistory, budget: Budget): readonly Finding[] {
   const all = judgeEtcd(history, { serializable: true, watches: true }, budget);

@@ -6,7 +6,7 @@ const check = 'durability';
 
 /**
  * Is every acknowledged write in the final state, or was it overwritten? The final state of a key is what the linearizable
- * operation of the highest revision told of it that was called after all its acknowledged writes had returned.
+ * operation with the highest revision reported, among those called after all its acknowledged writes had returned.
  */
 export function judgeDurability(history: EtcdHistory): Finding {
   const count = history.keyCount;

@@ -6,7 +6,7 @@ import type { Conflict } from './state.ts';
 
 /**
  * The few operations that can't all have happened: two that contradict time, or an answer, what it should have followed
- * from, and where what it tells came from.
+ * from, and where the value it reports came from.
  */
 export function explain({ problem, outOfTime, sameRevision, conflict }: Judged): Counterexample {
   const { history } = problem;

@@ -2,7 +2,7 @@
 const emptyStore = 1;
 
 /**
- * The revisions that are nobody's: an operation without an answer has to have had one of them. Others' writes on other keys
+ * The unclaimed revisions: an operation without an answer must have had one of them. Others' writes on other keys
  * have the rest.
  */
 export class FreeRevisions {

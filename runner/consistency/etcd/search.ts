@@ -33,7 +33,7 @@ interface Choice {
   /** The one that is tried now, and what was in then. */
   tried: Place | undefined;
   signature: string;
-  /** Why all those failed that were tried. */
+  /** Why all the alternatives tried so far failed. */
   blame: Blame;
 }
 
@@ -49,16 +49,16 @@ const stepsBetweenLooks = 4096;
 export class ComponentSearch {
   /** The first contradiction that nothing fixes. */
   readonly conflict: Conflict;
-  /** A negative answer is not to be had: time or memory ran out, or something was asked of a revision that isn't known. */
+  /** No negative answer is possible: time or memory ran out, or a comparison involved an unknown revision. */
   unknown: FindingBasis | undefined;
   readonly #problem: Problem;
   readonly #budget: Budget;
   readonly #state: EtcdState;
   readonly #open: readonly OpenOperation[];
   readonly #classes = new Map<string, OpenOperation[]>();
-  /** Whether there is an operation without an answer that does what it does by what it finds. */
+  /** Whether there is an unanswered operation whose effect depends on the state it finds. */
   readonly #depends: boolean;
-  /** Whether there is one of which is known when it took effect. */
+  /** Whether there is one whose time of effect is known. */
   readonly #settledDepends: boolean;
   readonly #items: Int32Array;
   /** By item: what was put before it; behind the last one stands one more. */

@@ -7,10 +7,10 @@ import { named, pastAnswer, shown } from './shown.ts';
 const check = 'serializable reads';
 
 /**
- * Serializable reads may be of the past, but on one member never further back than what that member had shown before, and of
- * a state that was.
+ * Serializable reads may be stale, but never older than what the same member has shown before, and always of
+ * a state that existed.
  *
- * @param together what comes out when their answers have to fit as well; held: they show what was
+ * @param together the result when their answers have to fit as well; held means that they show real states
  * @param alone what comes out without them
  */
 export function judgeSerializable(together: Judged, alone: Judged): Finding {

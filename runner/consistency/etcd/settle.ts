@@ -5,13 +5,13 @@ import type { FreeRevisions } from './free-revisions.ts';
 export interface Evidence {
   /** Whether what serializable reads saw counts. */
   readonly serializable: boolean;
-  /** Whether what watches told counts. */
+  /** Whether watch events count. */
   readonly watches: boolean;
 }
 
 /**
  * Finds out when operations without an answer took effect: a value that only one of them writes was seen, with its revision.
- * What linearizable operations saw is a fact of the history; what watches told is only evidence, as a watch may lie.
+ * What linearizable operations saw is a fact of the history; watch events are only evidence, as a watch may be wrong.
  *
  * @param known the revisions of the writes that were answered
  */

@@ -26,7 +26,7 @@ export function named(history: EtcdHistory, item: number): NamedOperation {
   return item >= history.length ? { text, line } : { text, client: String(history.client.data[item]), line };
 }
 
-/** Whom an answer blames that is older than one before it; nothing where the history doesn't say who gave it. */
+/** The member to blame for an answer that is older than an earlier one; nothing if the history doesn't say who gave it. */
 export function pastAnswer(history: EtcdHistory, item: number): Pick<Counterexample, 'blamed'> {
   const member = history.members.texts[history.member.data[item]!]!;
   return member === ownMember(history.client.data[item]!) ? {} : { blamed: { member, answer: textOf(history, item) } };

@@ -37,7 +37,7 @@ const newPin = -2;
 export const nothing: Need = { effect: 'none', keys: [], lo: 0, hi: 0, exactly: 0 };
 
 /**
- * What etcd holds, as its documentation tells: a put sets mod_revision and counts the version up, or begins a new life of the
+ * etcd's state, as documented: a put sets mod_revision and increments the version, or begins a new life of the
  * key with create_revision; a deletion ends it; all of a transaction has one revision. Operations are applied one by one,
  * and their answers are compared with what is held.
  */
@@ -51,7 +51,7 @@ export class EtcdState {
   readonly ended: Uint8Array;
   /** When the key went away last; 0 where it never did. */
   readonly gone: Float64Array;
-  /** Up to when all that happened to the key is told by an answer: nothing more can stand before that in this life of the key. */
+  /** Up to when answers account for all changes to the key: nothing can be inserted before that in this life of the key. */
   readonly told: Float64Array;
   /** 0 for keys that are left out. */
   readonly active: Uint8Array;
@@ -260,7 +260,7 @@ export class EtcdState {
     let row = history.rowFrom.data[step]!;
     const rowTo = history.rowFrom.data[step + 1]!;
     const lo = history.stepLo.data[step]!;
-    // Behind the last row of an answer that was cut short nothing is told.
+    // A truncated answer says nothing about keys after its last row.
     const end = history.stepMore.data[step] === 0 ? history.stepHi.data[step]! : row === rowTo ? lo : history.rowKey.data[rowTo - 1]! + 1;
     for (let key = lo; key < end; key += 1) {
       const has = row < rowTo && history.rowKey.data[row] === key;
@@ -285,7 +285,7 @@ export class EtcdState {
     const lease = history.rowLease.data[row]!;
     if (this.mod[key] === mod && this.value[key] === history.rowValue.data[row]) {
       const created = this.pins.get(this.create[key]!) ?? this.create[key]!;
-      // Which lease a key has is not told by every tool.
+      // Not every tool reports a key's lease.
       if (lease >= 0 && lease !== this.lease[key]) return this.#fails('row', item, key, row, step, nothing);
       if (create === 0 || created === create || (created < 0 && this.#pin(created, create))) {
         if (version === 0 || this.version[key] === version) {

@@ -9,15 +9,15 @@ const check = 'watch';
 
 interface Told {
   readonly text: string;
-  /** What else it tells of the key. */
+  /** What else it reports about the key. */
   readonly detail: string;
   readonly stream: string;
   readonly t: number;
 }
 
 /**
- * Do all watches tell of every change, once, in the order of revisions, all of a revision together, and of what was written?
- * A stream covers the revisions from where it was opened to the last that it told of; where it was told of a compaction, what
+ * Do all watches report every change, once, in revision order, all of a revision together, and as it was written?
+ * A stream covers the revisions from where it was opened to the last that it reported; if it was notified of a compaction, what
  * lies before that is not missing. Streams are compared with the writes that were answered and with each other, so what an
  * operation without an answer did is looked at as well.
  *
@@ -47,7 +47,7 @@ export function judgeWatches(history: EtcdHistory, placed?: Float64Array): Findi
 interface Covered {
   readonly stream: string;
   readonly revisions: ReadonlySet<number>;
-  /** From the first to the last of these it must tell of everything. */
+  /** It must report everything from the first of these to the last. */
   readonly spans: readonly { from: number; to: number }[];
 }
 
@@ -58,7 +58,7 @@ function readStream(stream: string, records: readonly WatchRecord[], log: Map<nu
   let span: { from: number; to: number } | undefined;
   for (const record of records) {
     if (record.from !== undefined) {
-      // Resumed behind what it has: what lies between was not asked for.
+      // Resumed past its last revision: what lies between was not asked for.
       if (span && record.from > last + 1) span = undefined;
       if (!span) spans.push((span = { from: record.from, to: record.from - 1 }));
     }
@@ -131,7 +131,7 @@ function compareWithWrites(history: EtcdHistory, placed: Float64Array | undefine
   return undefined;
 }
 
-/** What one tells of, every other tells of that covers it. */
+/** What one stream reports, every other that covers the revision must report too. */
 function findMissing(log: ReadonlyMap<number, ReadonlyMap<string, Told>>, covered: readonly Covered[]): Counterexample | undefined {
   const revisions = [...log.keys()].sort((a, b) => a - b);
   for (const { stream, spans, revisions: own } of covered) {
@@ -147,7 +147,7 @@ function findMissing(log: ReadonlyMap<number, ReadonlyMap<string, Told>>, covere
   return undefined;
 }
 
-/** What an operation does, as a watch would tell it. */
+/** What an operation does, as a watch would report it. */
 function* changesOf(history: EtcdHistory, item: number): Generator<string> {
   for (let step = history.stepFrom.data[item]!; step < history.stepFrom.data[item + 1]!; step += 1) {
     const kind = history.stepKind.data[step];

@@ -5,7 +5,7 @@ const bytesEach = 120;
  * be tried, either.
  */
 export class DeadEnds {
-  /** About what they take. */
+  /** Their approximate size in memory. */
   bytes = 0;
   /** By all but that: which of those without an answer were used, as bits. */
   readonly #used = new Map<string, Int32Array[]>();

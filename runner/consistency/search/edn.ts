@@ -14,7 +14,7 @@ const deepest = 100;
 const closing: Readonly<Record<string, string>> = { '[': ']', '(': ')', '{': '}' };
 
 /**
- * Reads the value that begins at a place in a text. Tags such as `#inst` are passed over.
+ * Reads the value that begins at a position in a text. Tags such as `#inst` are skipped.
  *
  * @returns it, and where what follows it begins
  * @throws BadRecord where there is none, {@link Unfinished} where the text ends before it does
@@ -47,7 +47,7 @@ function readList(text: string, open: number, depth: number): { readonly value: 
   return { value, end: past(blank, text, at + 1) };
 }
 
-/** Where it goes on behind what matches there. */
+/** The position after a match there. */
 export function past(pattern: RegExp, text: string, from: number): number {
   pattern.lastIndex = from;
   return pattern.test(text) ? pattern.lastIndex : from;

@@ -10,7 +10,7 @@ const logged = /\bjepsen\.util(?: -|:)\s+(.*)$/s;
 const inWords = /^\s*(\S+)\s+(:\S+)\s+(:\S+)(?:\s+(.*?))?\s*$/s;
 /** The same as maps, as in `history.edn`, perhaps all of them in a vector. */
 const inMaps = /^\s*[[(]?\s*(?:#[\w.]+)?\{\s*:/;
-/** By so much, threads of Jepsen's early versions wrote operations down behind later ones. */
+/** How far out of order the threads of early Jepsen versions could log operations. */
 const jitterNs = 1e9;
 
 interface Event {
@@ -31,7 +31,7 @@ export class JepsenReader {
   readonly #asked = new Map<string, string>();
   #found = 0;
   #last: { readonly index: number; readonly timeNs: number } = { index: -Infinity, timeNs: -Infinity };
-  /** Whether values stand behind the key that they are of, as `[key value]`. */
+  /** Whether values come with their key, as `[key value]`. */
   #hasKeys = false;
 
   static matches(line: string): boolean {

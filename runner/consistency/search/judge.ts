@@ -19,7 +19,7 @@ export function judgePlain(operations: readonly PlainOperation[], model: PlainMo
   const byKey = Map.groupBy(operations, ({ key }) => key);
   let left: readonly (readonly PlainOperation[])[] = [...byKey.values()].sort((a, b) => a.length - b.length);
   let unknown: ('time' | 'memory')[] = [];
-  // One key that is broken is enough: those that take long have their turn when the others are known.
+  // One broken key is enough, so slow keys wait until the others are decided.
   for (const isLast of [false, true]) {
     unknown = [];
     const hard: (readonly PlainOperation[])[] = [];
@@ -46,7 +46,7 @@ function judgeKey(operations: readonly PlainOperation[], fresh: Value, budget: B
   if (verdict === 'held') return undefined;
   const answers = answersOf(operations);
   const first = findFirstWrong(operations, answers, fresh, verdict, budget);
-  // A later answer may be wrong for a plainer reason: what is lost is lost for all who ask.
+  // A later answer may be wrong for a simpler reason: a lost write is lost for every reader.
   for (const answer of answers.slice(first, first + mostCompared)) {
     const contradiction = findContradiction(until(operations, answer.returnMs), answer, fresh);
     if (contradiction) return explainContradiction(contradiction, answer);
@@ -78,7 +78,7 @@ export function findFirstWrong(operations: readonly PlainOperation[], answers: r
   return lo;
 }
 
-/** So many looks at the budget as a search takes that hardly ever has to turn back, some times over. */
+/** A few times the budget checks that a search needs when it hardly ever backtracks. */
 function soon(operations: readonly PlainOperation[], budget: Budget): Budget {
   let left = 20 + operations.length / 10;
   return { over: () => (left -= 1) < 0 || budget.over(), memoryBytes: budget.memoryBytes };

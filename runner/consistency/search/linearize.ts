@@ -96,7 +96,7 @@ class Search {
     return true;
   }
 
-  /** Places all that only look and see what they saw: now is as good as later. */
+  /** Places all read-only operations that fit the current state: now is as good as later. */
   #look(): void {
     for (let moment = this.#time.first; moment < this.#time.end && this.#time.isCall(moment); moment = this.#time.after(moment)) {
       const operation = this.#time.operationAt[moment]!;
@@ -112,7 +112,7 @@ class Search {
     this.#state = next;
   }
 
-  /** Takes back the last that changed something, and all that looked since. */
+  /** Takes back the last operation that changed something, and all reads since. */
   #takeBack(): number | undefined {
     for (let last = this.#placed.pop(); last; last = this.#placed.pop()) {
       this.#time.putBack(last.operation);

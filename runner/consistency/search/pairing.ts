@@ -4,7 +4,7 @@ import type { Call, PlainOperation, Value } from './history.ts';
 /** An operation as it is told, from its call on. */
 type Told = { -readonly [Key in keyof PlainOperation]: PlainOperation[Key] } & { isWithout?: true };
 
-/** Puts the calls and the ends of operations together, as logs tell them. Time is the place among them: a line may have several. */
+/** Pairs the calls and completions of operations in a log. Time is the position among them: a line may have several. */
 export class Pairing {
   #place = 0;
   readonly #open = new Map<string, Told>();

@@ -55,7 +55,7 @@ export class Timeline {
   }
 
   takeOut(operation: number): void {
-    // The return first: whoever stands at the call can still go on from there.
+    // The return first, so that a cursor at the call can still continue from there.
     if (this.returns[operation] !== never) this.#unlink(this.returns[operation]!);
     this.#unlink(this.calls[operation]!);
   }

@@ -6,11 +6,11 @@ export interface ExportOptions {
   /** Those of this process: the standard ones say where to, and with which headers. */
   readonly variables: NodeJS.ProcessEnv;
   readonly mask: Mask;
-  /** firedrill's own. */
+  /** firedrill's version. */
   readonly version: string;
 }
 
-/** Of each request, tries included; a run's end waits no longer for them. */
+/** Per request, retries included; the end of a run waits no longer. */
 const timeoutMs = 5_000;
 
 /** Any of these says where to; the SDK reads them, and those that belong to them. */
@@ -37,7 +37,7 @@ export async function exportTelemetry({ name, opentelemetry }: Environment, run:
   }
 }
 
-/** `name=value,name=value`, percent-encoded; the values are tokens as often as not. What is too short to be hidden is none. */
+/** `name=value,name=value`, percent-encoded; the values are often tokens. One that is too short to mask doesn't count as a secret. */
 function hideHeaders(variables: NodeJS.ProcessEnv, mask: Mask): void {
   for (const variable of headerVariables) {
     const values = (variables[variable] ?? '').split(',').map((pair) => pair.slice(pair.indexOf('=') + 1).trim());

@@ -10,7 +10,7 @@ export interface OtlpInput {
   readonly figures: readonly Figure[];
   readonly version: string;
   readonly environment: string;
-  /** Each of the two requests may take its time, tries included. */
+  /** Applies to each of the two requests, retries included. */
   readonly receiver: OtlpReceiver;
 }
 
@@ -39,7 +39,7 @@ export async function sendOtlp({ trace: root, figures, receiver, version, enviro
   await Promise.all([sendSpans(kept.spans, receiver), sendMetrics(resourceMetrics, receiver)]);
 }
 
-/** Spans in their making, each under its parent. */
+/** Builds the spans, each under its parent. */
 function record(tracer: Tracer, { name, fromMs, toMs, attributes, events, failed, children }: SpanOf, parent = context.active()): void {
   const span = tracer.startSpan(name, { startTime: hrTime(fromMs), attributes }, parent);
   for (const event of events) span.addEvent(event.name, event.attributes, hrTime(event.atMs));

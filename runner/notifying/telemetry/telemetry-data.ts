@@ -17,7 +17,7 @@ export interface Figure {
   readonly of: string;
   /** In UCUM: `s`, `1`, `{answer}`. */
   readonly unit: string;
-  /** Whether it counts, or is as it is. */
+  /** Whether it is a counter or a gauge. */
   readonly kind: 'counter' | 'gauge';
   readonly points: readonly { readonly value: number; readonly attributes: Attributes }[];
 }

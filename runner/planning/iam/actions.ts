@@ -1,4 +1,4 @@
-/** What an action of AWS is about, as the Service Authorization Reference calls it. */
+/** The resource types of AWS actions, as the Service Authorization Reference names them. */
 export type ResourceType =
   | 'ALB'
   | 'NLB'
@@ -26,7 +26,7 @@ export type ResourceType =
   | 'webacl';
 
 /**
- * Which of them an action may be done to.
+ * Which resources an action may be applied to.
  *
  * - `target`: what drills may hit, by the environment's tags
  * - `new`: what is made by the call, and marked as ours at once
@@ -39,8 +39,8 @@ export type Whose = 'target' | 'new' | 'ours' | 'named' | 'any';
 export type About = Readonly<Partial<Record<ResourceType, Whose>>>;
 
 /**
- * Every action that changes something, or that AWS can restrict: on what. An action is allowed only when it is for each thing that
- * a call of it is about. One that isn't here is allowed on everything, which AWS asks for where it can't restrict it.
+ * The resources of every action that changes something, or that AWS can restrict. A call is allowed only if it is allowed for each resource that
+ * it involves. An action that isn't listed is allowed on all resources, as AWS requires where it can't restrict it.
  *
  * `test/runner/planning/iam-actions.test.ts` compares it with AWS's reference.
  */
@@ -88,7 +88,7 @@ export const actions: Readonly<Record<string, About>> = {
   // For the tags that an experiment is started with. Unlike EC2, FIS has no condition that limits this to creation.
   'fis:TagResource': { experiment: 'new' },
 
-  // A command is a document of AWS's own, and runs as root.
+  // A command uses an AWS-owned document, and runs as root.
   'ssm:SendCommand': { document: 'any', instance: 'target' },
 
   's3:GetBucketPolicy': { bucket: 'any' },

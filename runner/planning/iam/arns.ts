@@ -6,7 +6,7 @@ import type { ResourceType } from './actions.ts';
 /** By how the name of a region begins; all others are in `aws`. */
 const partitions = { 'cn-': 'aws-cn', 'us-gov-': 'aws-us-gov', 'us-iso-': 'aws-iso', 'us-isob-': 'aws-iso-b', 'eu-isoe-': 'aws-iso-e', 'us-isof-': 'aws-iso-f', 'eusc-': 'aws-eusc' } as const;
 
-/** The part of AWS that a region belongs to, which every ARN names. */
+/** The partition of a region, which every ARN names. */
 export function partitionOf(region: string): string {
   return Object.entries(partitions).find(([start]) => region.startsWith(start))?.[1] ?? 'aws';
 }
@@ -27,7 +27,7 @@ const ofFirewalls: readonly ResourceType[] = ['ipset', 'managedruleset', 'regexp
 export function arnsOf(type: ResourceType, { region, accountId }: Pick<NonNullable<Environment['aws']>, 'region' | 'accountId'>): string {
   const partition = partitionOf(region);
   if (type === 'role' || type === 'instance-profile') return `arn:${partition}:iam::${accountId}:${type}/*`;
-  // AWS's own are in no account.
+  // AWS-owned ones have no account.
   if (type === 'policy') return `arn:${partition}:iam::*:policy/*`;
   if (type === 'bucket') return `arn:${partition}:s3:::*`;
   if (type === 'document') return `arn:${partition}:ssm:${region}::document/AWS-RunShellScript`;
@@ -57,6 +57,6 @@ export function namedArns(type: ResourceType, scenarios: readonly Scenario[], aw
   const acts = scenarios.flatMap(actsOf).filter((act) => act.kind === kind);
   const names = acts.flatMap((act): unknown => (key === undefined ? act.select?.names : (act as Record<string, unknown>)[key]));
   if (names.length === 0 || !names.every((name) => typeof name === 'string')) return [all];
-  // Behind the name of a web ACL or a load balancer comes an id that AWS has given it.
+  // The name of a web ACL or a load balancer is followed by an id that AWS assigns.
   return [...new Set(names.map((name) => (name.startsWith('arn:') ? name : below(type === 'experiment-template' ? name : `${name}/*`))))];
 }

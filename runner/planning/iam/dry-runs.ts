@@ -1,10 +1,10 @@
 import { exitCodes, fewAtOnce, messageOf } from '../../core/index.ts';
 import { DryRunIgnored, turnOf, type DryRun, type Launch, type World } from '../../platform/index.ts';
 
-/** What is made with our ownership tags on it. */
+/** The resources that are created with our ownership tags. */
 const makesMarked: readonly string[] = ['ec2:CreateLaunchTemplate', 'ec2:CreateNetworkAcl', 'ec2:CreateSecurityGroup'];
 
-/** Dry runs under way at a time. */
+/** How many dry runs are in flight at once. */
 const atOnce = 4;
 
 /**
@@ -12,12 +12,12 @@ const atOnce = 4;
  *
  * @param iam such as `ec2:StopInstances`; those of other services have no dry run
  * @param instancesFor what an action is about, as {@link Ec2DryRun.examples} takes it; none at all when undefined
- * @throws DryRunIgnored when EC2 did what it was only asked about
+ * @throws DryRunIgnored if EC2 carried out a dry run for real
  */
 export async function dryRuns(iam: readonly string[], world: World, instancesFor: (action: string) => readonly (string | Launch)[] | undefined): Promise<ReadonlyMap<string, DryRun>> {
   const ec2 = await world.ec2();
   const answers = new Map<string, DryRun>(iam.map((action) => [action, 'unknown']));
-  // Who removes no tags marks only what he makes: that is part of the question whether he may make it.
+  // Drills that remove no tags only tag what they create, which the dry run of the creation covers.
   const marksOnlyNew = !iam.includes('ec2:DeleteTags') && iam.some((action) => makesMarked.includes(action));
   if (marksOnlyNew) answers.set('ec2:CreateTags', 'allowed');
   const asked = iam
@@ -36,7 +36,7 @@ export async function dryRuns(iam: readonly string[], world: World, instancesFor
   return answers;
 }
 
-/** Each failure tells of something else that was done. */
+/** Each failure reports a different action that was carried out. */
 function together(failures: readonly unknown[]): unknown {
   const ignored = failures.filter((error) => error instanceof DryRunIgnored);
   return ignored.length > 1 ? new DryRunIgnored(ignored.map(messageOf).join('\n'), exitCodes.refused) : (ignored[0] ?? failures[0]);

@@ -6,7 +6,7 @@ import type { ResourceType } from './actions.ts';
 import { namedArns } from './arns.ts';
 import { targetPatterns } from './target-tags.ts';
 
-/** What there is that drills may hit, to ask about: what AWS allows may depend on its tags. */
+/** Sample targets to ask about: what AWS allows may depend on their tags. */
 export interface Examples {
   /** The id of one instance; any that runs when empty, as nothing is known of them; undefined when none may be hit. */
   instancesFor(action: string): readonly string[] | undefined;
@@ -19,11 +19,11 @@ export interface Examples {
   named(type: ResourceType): string;
 }
 
-/** Looks for them by the tags that the environment and its roles ask for. What may not be looked at is left out. */
+/** Finds them by the tags that the environment and its roles require. What can't be read is left out. */
 export async function findExamples(scenarios: readonly Scenario[], kinds: Kinds, world: World): Promise<Examples> {
   const [ec2, autoScaling] = await Promise.all([world.ec2(), world.autoScaling()]);
   const [instances, groups, volumes] = await Promise.all([seen(ec2.instances()), seen(autoScaling.groups()), seen(ec2.volumes())]);
-  // One that has a volume, before others: more can be asked about it.
+  // Prefer one with a volume: more can be asked about it.
   const running = instances.filter(({ state }) => state === 'running').sort((a, b) => Number(b.volumes.length > 0) - Number(a.volumes.length > 0));
   const mayHit = (action: string) => {
     const patterns = targetPatterns(action, scenarios, kinds, world.environment);

@@ -29,7 +29,7 @@ export function policyFor({ iam }: Pick<Rights, 'iam'>): Policy | null {
 }
 
 /**
- * The least that AWS can be told to allow for these drills in this environment: by region, account and tags, and only our own tags.
+ * The least privilege for these drills in this environment: restricted by region, account and tags, and to our own tag keys.
  *
  * @param rights what the drills need, see `rightsOf`
  * @returns none where nothing of AWS is touched
@@ -61,7 +61,7 @@ export function statementsFor({ iam }: Pick<Rights, 'iam'>, scenarios: readonly 
   return numbered([...(everywhere.length > 0 ? [statement('Look', everywhere, '*', region)] : []), ...restricted, ...creation(iam, aws), ...launches(iam, aws)]);
 }
 
-/** Marks on what is being made: `ec2:CreateAction` holds at no other time, so that nothing else can be marked by it. */
+/** Tagging on creation: `ec2:CreateAction` is set at no other time, so nothing else can be tagged through this. */
 function creation(iam: readonly string[], aws: NonNullable<Environment['aws']>): Statement[] {
   const creating = iam.filter((action) => action.startsWith('ec2:') && Object.values(actions[action] ?? {}).includes('new')).map((action) => action.slice('ec2:'.length));
   if (creating.length === 0) return [];
@@ -69,7 +69,7 @@ function creation(iam: readonly string[], aws: NonNullable<Environment['aws']>):
 }
 
 /**
- * Who gives a group its launch template has to be allowed to launch from it, with the tags and licences that it names. No machine can
+ * Setting a group's launch template requires permission to launch from it, with the tags and licences that it names. No machine can
  * be launched by this without a template.
  */
 function launches(iam: readonly string[], { region, accountId }: NonNullable<Environment['aws']>): Statement[] {
@@ -78,7 +78,7 @@ function launches(iam: readonly string[], { region, accountId }: NonNullable<Env
   const own = `arn:${partition}:ec2:${region}:${accountId}`;
   return [
     statement('Launch', ['ec2:RunInstances'], `arn:${partition}:ec2:${region}:*:*/*`, { ArnLike: { 'ec2:LaunchTemplate': `${own}:launch-template/*` } }),
-    // These know no condition on the template.
+    // These support no condition on the template.
     statement('LaunchWith', ['ec2:RunInstances'], [`arn:${partition}:license-manager:${region}:${accountId}:license-configuration:*`, `arn:${partition}:resource-groups:${region}:${accountId}:group/*`]),
     statement('TagLaunched', ['ec2:CreateTags'], `${own}:*/*`, { StringEquals: { 'ec2:CreateAction': 'RunInstances' } }),
   ];
@@ -86,7 +86,7 @@ function launches(iam: readonly string[], { region, accountId }: NonNullable<Env
 
 /** `undo` goes on in `undo.2`. An opt-in may begin with our name as well: only these keys are ours. */
 const ownKeys = [...Object.values<string>(ownershipTagKeys), `${ownershipTagKeys.undo}.*`];
-/** Deleting tags without naming any deletes all, and all of none are ours. */
+/** Deleting tags without naming any deletes them all, and a condition on all keys is true of an empty list. */
 const onlyOurKeys: Condition = { 'ForAllValues:StringLike': { 'aws:TagKeys': ownKeys }, Null: { 'aws:TagKeys': 'false' } };
 
 const inVpc: readonly ResourceType[] = ['network-acl', 'network-interface', 'security-group', 'subnet'];
@@ -137,7 +137,7 @@ function sidOf(whose: Whose, types: readonly ResourceType[], allowed: readonly s
   return `${taggingActions.includes(allowed[0]!) ? 'Tag' : ''}${verbs[whose]}${named}`;
 }
 
-/** In one policy no name may come twice. */
+/** Names must be unique within a policy. */
 function numbered(statements: readonly Statement[]): Statement[] {
   const seen = new Map<string, number>();
   return statements.map((one) => {

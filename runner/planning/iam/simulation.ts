@@ -8,15 +8,15 @@ import type { Examples } from './examples.ts';
 
 export interface Simulated {
   readonly answer: 'allowed' | 'denied' | 'unknown';
-  /** Of a denial: on what, and what may allow it all the same. Else why it isn't known. */
+  /** For a denial: on what, and what may allow it anyway. Otherwise why it isn't known. */
   readonly says: string;
 }
 
 /**
- * Asks AWS's policy simulator about actions that have no dry run. Its word isn't final: it knows neither the policies of a session
+ * Asks AWS's policy simulator about actions that have no dry run. Its answer isn't final: it knows neither the policies of a session
  * nor those of a resource.
  *
- * @returns an answer for each; never rejects for want of a right, or of an answer
+ * @returns an answer for each; never rejects because of a missing permission or answer
  */
 export async function simulate(asked: readonly string[], examples: Examples, world: World): Promise<ReadonlyMap<string, Simulated>> {
   const answers = new Map<string, Simulated>(asked.map((action) => [action, { answer: 'unknown', says: 'nothing was found to ask about' }]));
@@ -55,7 +55,7 @@ async function principalOf(world: World): Promise<string | undefined> {
     return await (await world.iam()).roleArn(name);
   } catch (error) {
     if (!isDenied(error)) throw error;
-    // A session doesn't tell the path of its role, and most have none.
+    // A session's ARN doesn't include its role's path, and most roles have none.
     return `arn:${partitionOf(world.environment.aws!.region)}:iam::${account}:role/${name}`;
   }
 }
@@ -63,7 +63,7 @@ async function principalOf(world: World): Promise<string | undefined> {
 interface Question {
   readonly action: string;
   readonly calls: Omit<SimulatedCalls, 'actions'>;
-  /** How a denial goes on. */
+  /** The rest of a denial's message. */
   readonly on: string;
 }
 
@@ -109,7 +109,7 @@ function verdictOn({ action, isAllowed, deniedBy, missing }: SimulatedRight, on:
   return { answer: 'denied', says: `${on}${deniedBy === 'boundary' ? ', as the permissions boundary does not allow it' : ''}` };
 }
 
-/** Tags that weren't told aren't there. What policies ask for in calls of other services is listed as well. */
+/** Tags that weren't passed don't exist. Keys that policies need for other services' calls are listed as well. */
 function isOnlyInCalls(key: string, action: string): boolean {
   if (/^(\w+:(Resource|Request)Tag\/|aws:TagKeys$|ec2:(Attribute|CreateAction|LaunchTemplate)$)/.test(key)) return false;
   return ['aws', action.split(':')[0]].includes(key.split(':')[0]);

@@ -15,7 +15,7 @@ export function targetPatterns(action: string, scenarios: readonly Scenario[], k
   const faults = scenarios.flatMap(actsOf).filter(({ kind }) => kinds.faults[kind]?.permissions.iam.includes(action));
   const alternatives = faults.map(({ select }): TagPatterns => ({ ...(select?.role === undefined ? {} : roles[select.role]), ...optIn?.tags }));
   const unique = [...new Map(alternatives.map((one) => [JSON.stringify(one), one])).values()];
-  // What another one allows already need not be said.
+  // Leave out what another one already allows.
   const widest = unique.filter((one) => !unique.some((other) => other !== one && Object.entries(other).every(([key, value]) => one[key] === value)));
   return widest.length === 0 ? [optIn?.tags ?? {}] : widest;
 }
@@ -26,7 +26,7 @@ export function targetTags(...about: Parameters<typeof targetPatterns>): TagCond
 }
 
 export function conditionOn(tags: TagPatterns): TagPatterns {
-  // To IAM a dollar begins a variable.
+  // In IAM, a dollar sign begins a variable.
   return Object.fromEntries(Object.entries(tags).map(([key, pattern]) => [`aws:ResourceTag/${key}`, pattern.replaceAll('$', '${$}')]));
 }
 
