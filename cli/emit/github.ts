@@ -43,6 +43,8 @@ export function emitGithub({ name, title, recurring, gamedayFile, source, fromMs
     'timeout-minutes': 350,
     steps: [
       { uses: actions.checkout },
+      // These paths are cached and uploaded whatever fails later, and links are followed.
+      { name: 'Remove committed files where state and runs go', run: '[ ! -L .firedrill ] || rm .firedrill; rm -rf .firedrill/state .firedrill/runs' },
       { uses: actions.setupNode, with: { 'node-version': '24.21.0' } },
       // Outside of the checkout, whose .npmrc could name programs.
       { run: `cd "$(mktemp -d)" && npm install --global --ignore-scripts "$(npm pack --silent '${source}')"` },

@@ -26,6 +26,9 @@
     FIREDRILL_RECEIPTS: ''
   script:
     - |
+      # Files that a pull request committed where results go would be uploaded, and so would everything that a link there points to.
+      find runs -type l -delete 2> /dev/null || :
+      { git ls-files -z -- runs 2> /dev/null || :; } | xargs -0 rm -rf --
       # If the fetch fails, firedrill uses the local copy of that branch, or refuses.
       [ "$FIREDRILL_ENV_FROM" = none ] || git fetch --quiet origin "+refs/heads/$FIREDRILL_ENV_FROM:refs/remotes/origin/$FIREDRILL_ENV_FROM" || :
       set -- --env "$FIREDRILL_ENV" --env-from "$FIREDRILL_ENV_FROM"
@@ -40,6 +43,9 @@
         [ -z "$FIREDRILL_RECEIPTS" ] || echo "$receipts" | aws s3 cp - "${FIREDRILL_RECEIPTS%/}/$(echo "$receipts" | tail -n 1).txt" || [ "$code" != 0 ] || code=2
       fi
       [ "$code" = 0 ] || exit "$code"
+  # Artifacts are uploaded even if before_script fails and the script never starts.
+  after_script:
+    - find runs -type l -delete 2> /dev/null || true
   artifacts:
     when: always
     paths: [runs/]

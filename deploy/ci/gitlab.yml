@@ -29,8 +29,9 @@
     FIREDRILL_RECEIPTS: ''
   script:
     - |
-      # Files that a pull request committed to runs/ would be uploaded, and so would everything that a link there points to.
-      { git ls-files -z -- runs 2> /dev/null || :; } | xargs -0 rm -f --
+      # Files that a pull request committed where results go would be uploaded, and so would everything that a link there points to.
+      find runs firedrill-junit.xml -type l -delete 2> /dev/null || :
+      { git ls-files -z -- runs firedrill-junit.xml 2> /dev/null || :; } | xargs -0 rm -rf --
       set -- "$FIREDRILL_SUITE" --junit firedrill-junit.xml --yes
       if [ -n "$FIREDRILL_ENV" ]; then
         # If the fetch fails, firedrill uses the local copy of that branch, or refuses.
@@ -50,6 +51,9 @@
         [ -z "$FIREDRILL_RECEIPTS" ] || echo "$receipts" | aws s3 cp - "${FIREDRILL_RECEIPTS%/}/$(echo "$receipts" | tail -n 1).txt" || [ "$code" != 0 ] || code=2
       fi
       [ "$code" = 0 ] || exit "$code"
+  # Artifacts are uploaded even if before_script fails and the script never starts.
+  after_script:
+    - find runs firedrill-junit.xml -type l -delete 2> /dev/null || true
   artifacts:
     when: always
     paths: [runs/]

@@ -23,6 +23,16 @@ spec:
   volumes:
     - { name: tmp, emptyDir: {} }
   steps:
+    # A later task that uploads the results would follow links that a pull request committed in their place.
+    - name: clear
+      image: $(params.shell-image)
+      workingDir: $(workspaces.source.path)
+      script: |
+        #!/bin/sh
+        set -e
+        rm -rf firedrill-junit.xml
+        if [ -L runs ]; then rm runs; elif [ -d runs ]; then find runs -type l -exec rm {} +; fi
+      securityContext: { runAsNonRoot: true, runAsUser: 65532, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
     - name: gate
       image: $(params.image)
       workingDir: $(workspaces.source.path)

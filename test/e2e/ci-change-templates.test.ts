@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parse } from 'yaml';
@@ -22,6 +22,9 @@ describe('the CI templates around a change', () => {
     // Says what it was given, and runs the command, as firedrill during does.
     writeFileSync(join(folder, 'firedrill'), '#!/bin/sh\nwhile [ "$1" != -- ]; do echo "$1"; shift; done\nshift; "$@"\n', { mode: 0o755 });
     writeFileSync(join(folder, 'git'), '#!/bin/sh\n', { mode: 0o755 });
+    // As a pull request may commit it; runs/ is uploaded.
+    mkdirSync(join(folder, 'private'));
+    symlinkSync('private', join(folder, 'runs'));
     for (const tool of ['terraform', 'argocd', 'helm']) writeFileSync(join(folder, tool), `#!/bin/sh\necho "${tool} $*"\n`, { mode: 0o755 });
   });
   afterEach(() => rmSync(folder, { recursive: true }));
@@ -29,6 +32,7 @@ describe('the CI templates around a change', () => {
   const run = (script: string, variables: Variables): { status: number | null; lines: string[] } => {
     const { status, stdout, stderr } = spawnSync('sh', ['-e', '-c', script], { cwd: folder, encoding: 'utf8', env: { PATH: `${folder}:${process.env['PATH']}`, GITHUB_OUTPUT: join(folder, 'output'), ...variables } });
     assert.equal(stderr, '');
+    assert.deepEqual(['runs', 'private'].map((name) => existsSync(join(folder, name))), [false, true]);
     return { status, lines: stdout.trim().split('\n') };
   };
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, lstatSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parse } from 'yaml';
@@ -82,11 +82,11 @@ const templates: Record<string, () => Template> = {
   'the Tekton task': () => {
     const { kind, spec } = yaml('tekton-task.yaml');
     assert.equal(kind, 'Task');
-    const [gate, receipts, after] = [...spec!['steps']!];
+    const [clear, gate, receipts, after] = [...spec!['steps']!];
     assert.deepEqual([gate!['onError'], receipts!['onError'], receipts!['args']], ['continue', 'continue', ['verify', '--receipts']]);
     assert.deepEqual(byName(after!['env']!), { EXIT_CODE: '$(steps.step-gate.exitCode.path)', RESULT: '$(results.exit-code.path)' });
     const { script, variables, names } = ofImage(gate!, /\$\(params\.([\w-]+)\)/g, byName(spec!['params']!));
-    return { script: `code=0\n${script} || code=$?\nprintf %s "$code" > code\n${after!['script']!}`, variables: { ...variables, EXIT_CODE: 'code', RESULT: 'result' }, names };
+    return { script: `${clear!['script']!}code=0\n${script} || code=$?\nprintf %s "$code" > code\n${after!['script']!}`, variables: { ...variables, EXIT_CODE: 'code', RESULT: 'result' }, names };
   },
 };
 
@@ -125,8 +125,8 @@ describe('the templates for CI systems', () => {
       const { code, stdout, stderr } = await run({ names, ...rest }, { [names.suite]: 'suite.yaml', [names.env]: 'nothing.yaml' });
       assert.equal(code, 2, `${stdout}\n${stderr}`);
       assert.match(stdout, /^✗ bad input {2}etcd-member-loss .* the environment file names no etcd/m);
-      const junit = ['firedrill-junit.xml', 'runs/junit.xml'].map((path) => join(folder, path)).find((path) => existsSync(path));
-      assert.match(readFileSync(junit!, 'utf8'), /<testsuite name="etcd-member-loss"/);
+      const written = ['firedrill-junit.xml', 'runs/junit.xml'].map((path) => join(folder, path)).find((path) => existsSync(path));
+      assert.match(readFileSync(written!, 'utf8'), /<testsuite name="etcd-member-loss"/);
       if (name.includes('GitHub')) assert.equal(readFileSync(join(folder, 'output'), 'utf8'), 'artifact=firedrill-runs\nexit-code=2\n');
       if (name.includes('Tekton')) assert.equal(readFileSync(join(folder, 'result'), 'utf8'), '2');
     });
@@ -152,6 +152,24 @@ describe('the templates for CI systems', () => {
       };
       assert.deepEqual(end('1', '0'), [1, 'a.1.x\nb.2.y\n', 's3 cp - s3://receipts/b.2.y.txt\na.1.x\nb.2.y\n']);
       assert.deepEqual([end('0', '0')[0], end('0', '1')[0], end('4', '1')[0]], [0, 2, 4]);
+    });
+  }
+
+  const junit = 'firedrill-junit.xml';
+  const plantings: [template: string, link: string, to: string, set?: Record<string, string>][] = [
+    ...['the GitHub Action', 'the GitLab template', 'the Jenkins stage', 'the Tekton task'].flatMap((name): typeof plantings => [[name, junit, `private/${junit}`], [name, 'runs', 'private'], [name, 'runs/a/b', 'private']]),
+    ['the GitHub Action', 'out', 'private', { JUNIT: `out/${junit}` }],
+    ['the GitHub Action', 'out/tests', 'private', { JUNIT: `./out/tests/${junit}` }],
+  ];
+  for (const [name, link, to, set] of plantings) {
+    it(`${name} removes a committed link at ${link}, also when the gate writes nothing`, () => {
+      const { script, variables } = templates[name]!();
+      const plant = `mkdir -p private "$(dirname ${link})"; echo secret > private/${junit}; ln -s "$PWD/${to}" ${link}; git add ${link}`;
+      execFileSync('sh', ['-e', '-c', plant], { cwd: folder });
+      const env = { ...variables, ...set, PATH: process.env['PATH'], GITHUB_OUTPUT: join(folder, 'output'), FIREDRILL: 'false' };
+      assert.equal(spawnSync('sh', ['-e', '-c', script], { cwd: folder, env }).status, 1);
+      assert.equal(lstatSync(join(folder, link), { throwIfNoEntry: false }), undefined);
+      assert.equal(readFileSync(join(folder, 'private', junit), 'utf8'), 'secret\n');
     });
   }
 

@@ -54,8 +54,14 @@ runs:
         job=''
         if [ "${JOB_TOTAL:-1}" -gt 1 ] && [ "$JOB_TOTAL" != "${SHARD#*/}" ]; then job=$JOB_INDEX; fi
         echo "artifact=${ARTIFACT:-firedrill-runs${shard:+-$shard}${job:+-$job}}" >> "$GITHUB_OUTPUT"
-        # Files that a pull request committed to runs/ would be uploaded, and so would everything that a link there points to.
-        { git ls-files -z -- runs 2> /dev/null || :; } | xargs -0 rm -f --
+        # Files that a pull request committed where results go would be uploaded, and so would everything that a link there points to.
+        for uploaded in runs "${JUNIT#"$PWD"/}"; do
+          case $uploaded in /* | ../*) continue ;; esac
+          above=$uploaded
+          while [ "$above" != . ]; do [ ! -L "$above" ] || rm -- "$above"; above=$(dirname -- "$above"); done
+          find "./$uploaded" -type l -delete 2> /dev/null || :
+          { git ls-files -z -- "$uploaded" 2> /dev/null || :; } | xargs -0 rm -rf --
+        done
         set -- "$SUITE" --junit "$JUNIT" --yes
         if [ -n "$ENVIRONMENT" ]; then
           # If the fetch fails, firedrill uses the local copy of that branch, or refuses.

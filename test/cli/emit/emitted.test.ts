@@ -207,6 +207,7 @@ describe('a schedule for GitHub', () => {
     const { steps } = parse(file!.text).jobs.schedule;
     assert.ok(steps.some(({ run = '' }) => run === 'exec firedrill gameday schedule drills/gameday.yaml --once --env environments/staging.yaml --state .firedrill/state --out .firedrill/runs'));
     assert.ok(steps.some(({ run = '' }) => run.endsWith(`npm pack --silent '${github.source}')"`)));
+    assert.equal(steps[1].run, '[ ! -L .firedrill ] || rm .firedrill; rm -rf .firedrill/state .firedrill/runs', 'right after the checkout');
     const [restore, save] = ['restore', 'save'].map((what) => steps.find(({ uses = '' }) => uses.startsWith(`actions/cache/${what}@`)));
     assert.equal(restore.with.path, save.with.path);
     assert.ok(save.with.key.startsWith(restore.with['restore-keys']));

@@ -48,6 +48,9 @@ runs:
         job=''
         if [ "${JOB_TOTAL:-1}" -gt 1 ]; then job=$JOB_INDEX; fi
         echo "artifact=${ARTIFACT:-firedrill-during${job:+-$job}}" >> "$GITHUB_OUTPUT"
+        # Files that a pull request committed where results go would be uploaded, and so would everything that a link there points to.
+        find runs -type l -delete 2> /dev/null || :
+        { git ls-files -z -- runs 2> /dev/null || :; } | xargs -0 rm -rf --
         # If the fetch fails, firedrill uses the local copy of that branch, or refuses.
         [ "$ENV_FROM" = none ] || git fetch --quiet origin "+refs/heads/$ENV_FROM:refs/remotes/origin/$ENV_FROM" || :
         set -f; IFS='
