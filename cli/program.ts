@@ -103,6 +103,7 @@ export function makeProgram(ends: (exitCode: number) => void): Command {
     .option('--set <name=value>', 'set a parameter of the drill (may be repeated)', collect, [])
     .option('--name <name>', 'the name of these runs, for history and compare; observe by default')
     .option('--out <folder>', 'where runs are kept', 'runs')
+    .option('--allow-protected <name>', 'the name of the environment, required if it is protected and a probe does more than read')
     .action(async (time: string, options) => {
       const { observeCommand } = await import('./during/observe.ts');
       ends(await observeCommand(time, options));

@@ -4,7 +4,7 @@ import { ExpectedError, randomSeed, realClock } from '../runner/core/index.ts';
 import { runDrill } from '../runner/execution/index.ts';
 import { isRunId, runId } from '../runner/journal/index.ts';
 import { loadKinds } from '../runner/kinds/index.ts';
-import { seedOf, type Prepared } from '../runner/planning/index.ts';
+import { changesByProbes, onlyLooks, seedOf, type Prepared } from '../runner/planning/index.ts';
 import { givenApproval } from './approval/given-approval.ts';
 import { thisProgram } from './child.ts';
 import { confirmBreaking } from './confirm.ts';
@@ -89,7 +89,7 @@ export async function runCommand(name: string, options: RunOptions): Promise<num
     compareWith: counterpartsFor({ scenario: drill.scenario, environment }, earlier),
     expect: expectationsFor({ scenario: drill.scenario, environment, kinds, out: options.out }, earlier),
     async confirm(prepared: Prepared, stop: AbortSignal) {
-      if (drill.scenario.faults.length > 0) await confirmBreaking(environment, options, planText(drill.scenario, environment, prepared, { columns: terminalColumns(process.stdout) }), stop);
+      if (!onlyLooks(drill.scenario, changesByProbes(drill.scenario, kinds))) await confirmBreaking(environment, options, planText(drill.scenario, environment, prepared, { columns: terminalColumns(process.stdout) }), stop);
       live = options.json ? journalLines(process.stdout) : await liveOutput(process.stdout, false);
     },
     onEntry(entry) {

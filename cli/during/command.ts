@@ -10,16 +10,12 @@ import { commandName } from './command-name.ts';
 import { followCommand } from './followed-command.ts';
 import { watchedRun, watchedEnvironment, watchWords, type WatchOptions } from './watched-drill.ts';
 
-export interface DuringOptions extends WatchOptions {
-  readonly allowProtected?: string;
-}
-
 /**
  * `firedrill during -- <command>`: what the platform went through while the command ran.
  *
  * @returns the objectives' exit code; if they held, {@link exitCodes.commandFailed} for a command that failed
  */
-export async function duringCommand(words: readonly string[], options: DuringOptions): Promise<number> {
+export async function duringCommand(words: readonly string[], options: WatchOptions): Promise<number> {
   const environment = await watchedEnvironment(options);
   const say = (line: string): void => void process.stderr.write(`firedrill: ${line}\n`);
   const name = commandName(words, process.env, mask);
@@ -31,7 +27,6 @@ export async function duringCommand(words: readonly string[], options: DuringOpt
   const judged = await runDrill({
     ...watched,
     command: `${shellWords(['firedrill', 'during', ...watchWords(options)])} -- ${name}`,
-    allowProtected: options.allowProtected,
     interrupt: interruptAfter(followed.signal),
     // Only the command breaks anything, and the user typed it.
     confirm: async () => say(`waiting for ${Object.keys(watched.scenario.probes).join(', ')} to be steady before starting`),

@@ -27,6 +27,7 @@ export interface WatchOptions {
   readonly probe: readonly string[];
   readonly objective: readonly string[];
   readonly out: string;
+  readonly allowProtected?: string;
 }
 
 /** @throws ExpectedError when no platform was named */
@@ -38,7 +39,7 @@ export async function watchedEnvironment(options: WatchOptions): Promise<Environ
   return environment;
 }
 
-type WatchedRun = Pick<DrillInput, 'scenario' | 'drillFile' | 'source' | 'kinds' | 'environment' | 'seed' | 'id' | 'out' | 'by' | 'host'>;
+type WatchedRun = Pick<DrillInput, 'scenario' | 'drillFile' | 'source' | 'kinds' | 'environment' | 'seed' | 'id' | 'out' | 'by' | 'host' | 'allowProtected'>;
 
 /**
  * The run that watches this work: the drill, the file that it is from, and what both commands decide alike.
@@ -49,7 +50,7 @@ type WatchedRun = Pick<DrillInput, 'scenario' | 'drillFile' | 'source' | 'kinds'
  */
 export async function watchedRun(work: Work, options: WatchOptions, environment: Environment, { known, kinds = known, source }: { readonly known: Kinds; readonly kinds?: Kinds; readonly source: string }): Promise<WatchedRun> {
   const { scenario, drillFile } = await watchedDrill(work, options, environment, { known, kinds, source });
-  return { scenario, drillFile, source, kinds, environment, seed: randomSeed(), id: runId(scenario.name, realClock.wall()), out: options.out, by: whoRuns(environment, process.env), host: thisHost() };
+  return { scenario, drillFile, source, kinds, environment, seed: randomSeed(), id: runId(scenario.name, realClock.wall()), out: options.out, by: whoRuns(environment, process.env), host: thisHost(), allowProtected: options.allowProtected };
 }
 
 async function watchedDrill(work: Work, options: WatchOptions, environment: Environment, { known, kinds, source }: { readonly known: Kinds; readonly kinds: Kinds; readonly source: string }): Promise<{ scenario: Scenario; drillFile: DrillOrigin }> {

@@ -164,6 +164,13 @@ export interface Probe<P extends object = object> {
   };
   /** The hosts that it sends requests to, and how many per second, so that the guard can check them against the environment. */
   traffic?(spec: P): Pick<TrafficDemand, 'hosts' | 'perSecond'>;
+  /**
+   * What it does beyond reading, such as `publishes events`: a drill with it is then guarded like one with faults. Keys and Leases of its own, which
+   * it removes again, don't count.
+   *
+   * @returns undefined if it changes nothing with these settings
+   */
+  changes?(spec: P): string | undefined;
   /** Its etcd operations per second, if more than one per check; for the guard. */
   etcdRate?(spec: P): number;
   /**

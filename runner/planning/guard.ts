@@ -10,6 +10,7 @@ import { etcdRateRefusal, type EtcdDemand } from './etcd-rate-limit.ts';
 import { isSameFault } from './fingerprint.ts';
 import { groupSums, passesShare } from './group-sum.ts';
 import { missingTargets } from './missing-targets.ts';
+import { onlyLooks } from './only-looks.ts';
 import { hitsItself } from './own-location.ts';
 import { passedLimits } from './passed-limits.ts';
 import { describeSum, isHealthy, quorumSum, reachOf, takenAtOnce } from './plan.ts';
@@ -47,6 +48,8 @@ export interface GuardInput {
   readonly traffic?: readonly TrafficDemand[];
   /** The same for its etcd operations, apart from the usual probes. */
   readonly asksEtcd?: readonly EtcdDemand[];
+  /** What its probes do beyond reading; it matters only for a drill without faults. */
+  readonly probeChanges?: readonly string[];
   /** Where the harness itself runs, if it is a pod. */
   readonly ownPlace?: OwnPlace | undefined;
   /** Now, and how long it may take from now until everything has recovered. */
@@ -96,18 +99,20 @@ export function refusalsFor(input: GuardInput): string[] {
   return refusals.flatMap((refusal) => refusal(input) ?? []);
 }
 
-/** A drill that only measures breaks nothing, so hours and approvals don't apply. A load counts as breaking. */
-function onlyLooks({ faults, load }: Scenario): boolean {
-  return faults.length === 0 && load === undefined;
+/** Drops refusals that don't apply to a drill that only measures, and names the probes if they alone are why it does more. */
+function unlessOnlyLooking({ scenario, probeChanges = [] }: GuardInput, reasons: string[]): string[] {
+  if (onlyLooks(scenario, probeChanges)) return [];
+  return onlyLooks(scenario, []) ? reasons.map((reason) => `${reason} (this applies because ${probeChanges.join(', and ')})`) : reasons;
 }
 
 /** A different name means the user has a different environment in mind, whether or not this one is protected. */
-function protectedEnvironment({ scenario, environment: { name, protected: isProtected }, allowProtected }: GuardInput): string | undefined {
+function protectedEnvironment(input: GuardInput): string | string[] | undefined {
+  const { environment: { name, protected: isProtected }, allowProtected } = input;
   if (allowProtected !== undefined && allowProtected !== name) {
     return `--allow-protected names ${allowProtected || 'nothing'}, but this is environment ${name}; check that you have the right environment file`;
   }
-  if (!isProtected || allowProtected === name || onlyLooks(scenario)) return undefined;
-  return `environment ${name} is protected; run it where it does no harm, or pass --allow-protected ${name}`;
+  if (!isProtected || allowProtected === name) return undefined;
+  return unlessOnlyLooking(input, [`environment ${name} is protected; run it where it does no harm, or pass --allow-protected ${name}`]);
 }
 
 /** A man in the middle could impersonate the platform and steal the credentials. Also called on its own, before any connection is made. */
@@ -139,8 +144,8 @@ function alarmRaised({ inventory, faults, hit }: GuardInput): string[] {
   return alarmsOf(inventory, { withOwn: !raises(hit) || raises(faults) }).map((alarm) => `etcd ${alarm}`);
 }
 
-function outOfHours({ scenario, environment, span }: GuardInput): string[] {
-  return onlyLooks(scenario) ? [] : outsideHours(environment, span);
+function outOfHours(input: GuardInput): string[] {
+  return unlessOnlyLooking(input, outsideHours(input.environment, input.span));
 }
 
 /** Permissions for the undo count as much as those for the injection: what can't be restored must not be broken. */
@@ -160,10 +165,10 @@ function notAsApproved({ approved, faults }: GuardInput): string[] {
 }
 
 /** If the time is unknown, an approval counts as expired. */
-function approvedByNobodyElse({ scenario, environment, planHash, approval, span }: GuardInput): string[] {
-  if (onlyLooks(scenario)) return [];
-  const again = `a second person has to approve it: firedrill approve ${planHash ?? '<hash>'} <drill>, as firedrill plan prints it; then add --plan and --approval`;
-  return whyNotApproved({ scenario, environment, planHash, approval, nowMs: span?.wallMs ?? Infinity }).map((why) => `${why}; ${again}`);
+function approvedByNobodyElse(input: GuardInput): string[] {
+  const { scenario, environment, planHash, approval, span } = input;
+  const again = `a second person has to approve it: firedrill approve ${planHash ?? '<hash>'} <drill>, as firedrill plan prints it; then add --plan and --approval${scenario.faults.length === 0 ? ' to firedrill run' : ''}`;
+  return unlessOnlyLooking(input, whyNotApproved({ scenario, environment, planHash, approval, nowMs: span?.wallMs ?? Infinity }).map((why) => `${why}; ${again}`));
 }
 
 function objectionsOfFaults({ faults }: GuardInput): readonly string[] {

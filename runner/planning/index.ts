@@ -11,6 +11,7 @@ export { refusalsFor } from './guard.ts';
 export { inPolicies, policyFor, statementsFor, unusedNarrowing, type Policy } from './iam/policy.ts';
 export { foresee } from './foresee.ts';
 export { namespacesHit } from './namespaces.ts';
+export { changesByProbes, onlyLooks } from './only-looks.ts';
 export { openLimits } from './open-limits.ts';
 export { absentFrom, lookActions, rightsOf, undoRightsOf } from './permissions.ts';
 export { describeSum, isHealthy, planFault, quorumSum, takenAtOnce, without, withZones } from './plan.ts';

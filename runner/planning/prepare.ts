@@ -15,6 +15,7 @@ import { lacksAtEtcd } from './etcd-rights.ts';
 import { fingerprint } from './fingerprint.ts';
 import { refusalsFor } from './guard.ts';
 import { namespacesHit } from './namespaces.ts';
+import { changesByProbes } from './only-looks.ts';
 import { mayStandIn } from './own-location.ts';
 import { absentFrom, rightsOf } from './permissions.ts';
 import { makePlan, quorumSum, withZones } from './plan.ts';
@@ -109,6 +110,7 @@ export async function prepare(input: {
     planHash,
     approval,
     traffic: demandsOf(scenario, kinds),
+    probeChanges: changesByProbes(scenario, kinds),
     asksEtcd: etcdDemandsOf(scenario, kinds),
     ownPlace: world.ownPlace,
     span,

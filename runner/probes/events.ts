@@ -28,6 +28,7 @@ export default defineProbe<Spec>({
   permissions: { iam: [] },
   needs: ['events'],
   followsEvents: true,
+  changes: () => 'publishes events',
   defaults,
 
   suits(spec, { world, name }) {

@@ -30,6 +30,7 @@ export default defineProbe<Spec>({
   permissions: { iam: [] },
   asks: ({ via }) => (via === 'node-local' ? { needs: ['kubernetes'], permissions: { iam: [], rbac: [inCluster('', ['nodes'], ['list', 'watch'])] } } : {}),
   traffic: (spec) => ({ hosts: hostsOfRequest(spec, spec.via === 'node-local' || spec.proxy !== undefined), perSecond: spec.rate }),
+  changes: ({ method }) => (method === 'GET' ? undefined : `sends ${method} requests`),
   defaults,
 
   suits(spec, { name, inventory }) {

@@ -35,6 +35,7 @@ export default defineProbe<Spec>({
       ...(toPods && { elsewhere: { namespace: to.namespace, permissions: { iam: [], rbac: podRules } } }),
     };
   },
+  changes: () => 'runs a script on machines or in pods',
   defaults: { everyMs: 4_000, timeoutMs: 10_000 },
 
   async suits(spec, { name, world, inventory: { instances } }) {

@@ -134,6 +134,14 @@ describe('the command line', () => {
     assert.equal(stdout, 'run 20260101T000000Z-a-drill-cafe has left nothing to undo: it crashed during start-up\n');
   });
 
+  it('takes a drill without faults for one that changes something, if a probe sends POST', async () => {
+    const drill = file('posts.yaml', `{ name: posts, title: Posts, why: To see., observe: 1s, faults: [], baseline: { for: 1s }, recovery: { timeout: 1m, stableFor: 1s },
+      probes: { pay: { kind: http, method: POST, url: 'http://127.0.0.1:9/', every: 1s, timeout: 500ms } }, slos: [ { name: up, probe: pay, always: true } ] }`);
+    const where = ['--out', folder, '--env', file('live.yaml', `{ name: live, protected: true, lock: { file: '${join(folder, 'live.lock')}' }, traffic: { hosts: [127.0.0.1], maxRate: 10/s, maxRequests: 100000 } }`)];
+    assert.match((await expectExit(3, 'observe', '1s', '--drill', drill, ...where)).stderr, /--allow-protected live \(this applies because probe pay sends POST requests\)/);
+    assert.match((await expectExit(2, 'run', drill, '--allow-protected', 'live', ...where)).stderr, /Add --yes/);
+  });
+
   it('refuses in a plan what would keep the run from beginning: a dead run with another --out, and a key that does not sign', async () => {
     const drill = file('drill.yaml', `{ name: look, title: Look, why: To see., observe: 1s, faults: [], baseline: { for: 1s }, recovery: { timeout: 1m, stableFor: 1s },
       probes: { web: { kind: http, url: 'http://127.0.0.1:9/', every: 1s, timeout: 500ms } }, slos: [ { name: up, probe: web, always: true } ] }`);
