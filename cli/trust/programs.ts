@@ -2,7 +2,7 @@ import { globSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, join, resolve, sep } from 'node:path';
 import { ExpectedError, ownFolder } from '../../runner/core/index.ts';
-import { commandDigest, inCluster, usualWayImage, type Environment } from '../../runner/environment/index.ts';
+import { commandDigest, inCluster, unhashedScripts, usualWayImage, type Environment } from '../../runner/environment/index.ts';
 import { FileRefused, readWhole } from '../../scenarios/read-file.ts';
 import { shellWords } from '../shell-words.ts';
 
@@ -12,24 +12,34 @@ export interface Program {
   readonly says: string;
   /** Plain data that changes whenever something else would be run. */
   readonly is: unknown;
+  /** Scripts that `is` can't cover, a line each. */
+  readonly unhashed?: readonly string[];
 }
 
-/** All of them. What the user's own kubeconfig and ssh configuration name is left out: `kubectl` and `ssh` run that every day. */
+/**
+ * All of them. What the user's own kubeconfig and ssh configuration name is left out: `kubectl` and `ssh` run that every day.
+ *
+ * @throws ExpectedError when one has a script that can't be hashed: an agreement would hold for any content
+ */
 export async function programsOf({ commands = {}, kubernetes, machines = [], reach, watchdog }: Environment): Promise<Program[]> {
   const images = Object.entries({ 'reach.kubernetes.image': reach?.kubernetes?.image, 'watchdog.job.image': watchdog?.job.image });
   const { ssh } = reach ?? {};
   // OpenSSH before 9.6 hands these to a shell, where the user's own configuration has a proxy.
   const givenToSsh = ssh ? [ssh.user ?? '', ...machines.map(({ name, address = name }) => (ssh.by === 'name' ? name : address))] : [];
-  return [
+  const programs: Program[] = [
     ...givenToSsh.filter((word) => /[^\w.:%@+-]/.test(word)).map((word) => ({ says: `ssh may hand this to a shell: ${word}`, is: word })),
     ...Object.entries(commands).map(([name, command]) => ({
       says: `commands.${name}: ${[command.run, command.undo, command.inForce].flatMap((words) => (words ? [shellWords(words)] : [])).join('; ')}`,
       is: commandDigest(command),
+      unhashed: unhashedScripts(command),
     })),
     ...(kubernetes ? await ofKubeconfig(kubernetes) : []),
     ...(ssh?.config === undefined || isOwn(ssh.config) ? [] : await ofSshConfig(ssh.config)),
     ...images.flatMap(([key, image]) => (image === undefined || image === usualWayImage ? [] : [{ says: `${key}: ${image}`, is: [key, image] }])),
   ];
+  const unhashed = programs.flatMap((one) => one.unhashed?.map((why) => `${one.says}: ${why}`) ?? []);
+  if (unhashed.length > 0) throw new ExpectedError(unhashed.join('\n'));
+  return programs;
 }
 
 /** Whether it may have any, now or later; reads no file. A lab has none. */
@@ -49,7 +59,7 @@ async function ofKubeconfig({ kubeconfig, context }: NonNullable<Environment['ku
   if (kubeconfig === inCluster || filesOf(kubeconfig).every(isOwn)) return [];
   try {
     const program = await loginProgram(kubeconfig, context);
-    return program ? [{ says: `${kubeconfig}: ${shellWords(program.shown)}`, is: program.is }] : [];
+    return program ? [{ says: `${kubeconfig}: ${shellWords(program.shown)}`, is: program.is, unhashed: program.unhashed }] : [];
   } catch (error) {
     // An unreadable file runs nothing, and the command that needs the cluster reports it.
     if (error instanceof ExpectedError) return [];

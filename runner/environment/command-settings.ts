@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { selectSchema } from '../../scenarios/select.ts';
 import { identifier, positiveDuration } from '../../scenarios/values.ts';
 import { hashOf } from '../core/index.ts';
-import { scriptDigests } from './scripts.ts';
+import { scriptDigests, unhashedAmong, type ScriptDigest } from './scripts.ts';
 
 /** Placeholders for what a drill selects. Inside a longer argument they could be run as shell code. */
 const standIns = ['$names', '$ids'] as const;
@@ -48,11 +48,16 @@ export function withTargets(command: readonly string[], targets: readonly { read
 type Commands = Readonly<Record<string, CommandSettings>>;
 
 /** Kept apart from the commands, which go into journals in the file's own format. */
-const digests = new WeakMap<CommandSettings, { readonly whenRead: string; readonly now: () => Promise<string> }>();
+const digests = new WeakMap<CommandSettings, { readonly whenRead: string; readonly unhashed: readonly string[]; readonly now: () => Promise<string> }>();
 
 /** A digest of everything a command would run, including its scripts. The same in every checkout, wherever that is. */
 export function commandDigest(command: CommandSettings): string {
   return digests.get(command)?.whenRead ?? hashOf(command, 64);
+}
+
+/** One line for each script of a command that its digest can't cover. */
+export function unhashedScripts(command: CommandSettings): readonly string[] {
+  return digests.get(command)?.unhashed ?? [];
 }
 
 /** Whether a command's scripts have changed since the file was read, and so differ from what was planned and approved. */
@@ -70,8 +75,10 @@ export async function inOwnFolder(commands: Commands, written: Commands, file: s
   const placed = Object.entries(commands).map(async ([name, settings]) => {
     const command = { ...settings, folder: settings.folder ?? dirname(resolve(file)) };
     const { run, undo = [], inForce = [] } = written[name]!;
-    const now = async (): Promise<string> => hashOf([written[name], await Promise.all([run, undo, inForce].map((one) => scriptDigests(one, { program: dirname(file), args: command.folder })))], 64);
-    digests.set(command, { whenRead: await now(), now });
+    const scripts = (): Promise<ScriptDigest[][]> => Promise.all([run, undo, inForce].map((one) => scriptDigests(one, { program: dirname(file), args: command.folder })));
+    const digestWith = (all: ScriptDigest[][]): string => hashOf([written[name], all], 64);
+    const read = await scripts();
+    digests.set(command, { whenRead: digestWith(read), unhashed: unhashedAmong(read.flat()), now: async () => digestWith(await scripts()) });
     return [name, command] as const;
   });
   return Object.fromEntries(await Promise.all(placed));

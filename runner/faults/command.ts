@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { quoted } from '../../scenarios/shell.ts';
 import { ExpectedError, type Target } from '../core/index.ts';
-import { hasChangedScripts, takesTargets, withTargets, type CommandSettings } from '../environment/index.ts';
+import { hasChangedScripts, takesTargets, unhashedScripts, withTargets, type CommandSettings } from '../environment/index.ts';
 import { defineFault, inventoryRules, type FaultContext, type PlanContext } from '../kinds/index.ts';
 import { type CommandsClient, type World } from '../platform/index.ts';
 import { notBegun, ownershipTagsFor, readLeft, tagsRecord, waitUntil } from '../recovery/index.ts';
@@ -44,6 +44,7 @@ export default defineFault<{ run: string }>({
     const undo = command.undo ? textOf(command.undo, given) : '';
     const missing = [command.run, command.undo, command.inForce].map(async (words) => (words ? client.missing({ words, folder: command.folder ?? '.' }) : undefined));
     const objections = [
+      ...unhashedScripts(command),
       ...new Set((await Promise.all(missing)).flatMap((why) => why ?? [])),
       ...given.flatMap(({ name }) => (name.startsWith('-') && takesTargets(command.run) ? [`${name} starts with a hyphen: the command could mistake it for an option`] : [])),
       ...(command.undo && world.environment.watchdog?.job ? ['the watchdog of this environment is a Job in the cluster and cannot run the undo command; remove watchdog.job'] : []),

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -32,6 +33,8 @@ describe('an environment that nobody has named', () => {
   const ways: [what: string, says: (word: string) => object, shown: RegExp][] = [
     ['a command', (word) => ({ commands: { flip: { run: ['true'], inForce: [word] } } }), /commands\.flip: true; one/],
     ['the script of a command', (word) => (file('flip.sh', word), { commands: { flip: { run: ['sh', 'flip.sh'] } } }), /commands\.flip: sh flip\.sh/],
+    ['a large script', (word) => (file('big.js', word.padStart(2 ** 21)), { commands: { flip: { run: ['node', 'big.js'] } } }), /node big\.js/],
+    ['a large script without an extension', (word) => (file('big', `#!${word.padStart(2 ** 21)}`), { commands: { flip: { run: ['sh', 'big'] } } }), /sh big/],
     ['an exec plugin', (word) => loggingIn({ exec: { command: 'aws', args: [word, '--token', 'canary-4711'] } }), /kubeconfig: aws one --token '\*\*\*'/],
     ['a variable of an exec plugin', (word) => loggingIn({ exec: { command: 'aws', env: [{ name: 'LD_PRELOAD', value: word }] } }), /LD_PRELOAD=one'? aws/],
     ['an old auth provider', (word) => loggingIn({ 'auth-provider': { name: 'gcp', config: { 'cmd-path': 'gcloud', 'cmd-args': word } } }), /kubeconfig: gcloud one/],
@@ -69,6 +72,13 @@ describe('an environment that nobody has named', () => {
       await assert.rejects(requireMayRun(await chosen(says('https://two.invalid'))), /would send secrets to addresses that you haven't agreed to:\n.*\nIf you trust it, name it yourself: --env /);
     });
   }
+
+  it("is refused if a script can't be hashed, but can still be read for an undo", async () => {
+    execFileSync('mkfifo', [join(folder, 'pipe.sh')]);
+    for (const says of [{ commands: { flip: { run: ['true'], undo: ['sh', 'pipe.sh'] } } }, loggingIn({ exec: { command: './pipe.sh' } })]) {
+      await assert.rejects(requireMayRun(await chosen(says)), /pipe\.sh can't be hashed.*: it is a pipe or a device/);
+    }
+  });
 
   it('needs no agreement where it runs nothing', async () => {
     for (const says of [loggingIn({ token: 'canary-4711' }), bySsh('# ours\nHost peer-*\n  User drills\n  IdentityFile=key\n'), { reach: { kubernetes: {} } }]) await requireMayRun(await chosen(says));
