@@ -69,14 +69,4 @@ describe('a drill without faults of its own', () => {
     const environment = { protected: true, timeZone: 'UTC', blackouts: [{ from: '1970-01-01', to: '2100-01-01', why: 'always' }] };
     assert.equal((await runDrill(service, observing, { environment })).outcome, 'finished');
   });
-
-  it('is guarded like any drill when a probe does more than read, and the refusal names that probe', async () => {
-    const probes = { writing: defineProbe({ ...serviceKinds(service).probes['ping']!, changes: () => 'writes' }) };
-    const drill = { ...observing, observe: 1_000, probes: { p: { kind: 'writing' } } };
-    const blackouts = [{ from: '1970-01-01', to: '2100-01-01', why: 'always' }];
-    for (const [environment, says] of [[{ protected: true }, '--allow-protected'], [{ timeZone: 'UTC', blackouts }, 'blackout'], [{ requireApproval: true }, '--approval to firedrill run']] as const) {
-      await assert.rejects(runDrill(service, drill, { probes, environment }), new RegExp(`${says}.*\\(this applies because probe p writes\\)`));
-    }
-    assert.equal((await runDrill(service, drill, { probes })).outcome, 'finished');
-  });
 });

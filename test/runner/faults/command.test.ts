@@ -1,4 +1,9 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { inOwnFolder } from '../../../runner/environment/command-settings.ts';
 import command from '../../../runner/faults/command.ts';
 import { sampleEnvironment } from '../sample-platform.ts';
 import { FakeAws } from './fake-aws.ts';
@@ -55,6 +60,20 @@ describe('command', () => {
     assert.deepEqual((await one.plan(power)).objections, ['power-off is already in effect: the drill would prove nothing']);
     const job = { watchdog: { job: { namespace: 'ops', image: 'firedrill', serviceAccount: 'w' } } };
     assert.match((await named({ a: { run: ['x'], undo: ['y'] } }, job).plan({ run: 'a' })).objections.join(), /the watchdog of this environment is a Job in the cluster and cannot run the undo command/);
+  });
+
+  it("refuses a command whose script can't be hashed", async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'firedrill-command-'));
+    try {
+      execFileSync('mkfifo', [join(folder, 'pipe.sh')]);
+      const written = { a: { run: ['sh', 'pipe.sh'], timeout: 1_000 } };
+      const commands = await inOwnFolder(written, written, join(folder, 'environment.yaml'));
+      const aws = new FakeAws();
+      const { objections } = await underTest(command, aws, { ...aws.world(), environment: { ...sampleEnvironment(), commands } }).plan({ run: 'a' });
+      assert.match(objections.join(), /^pipe\.sh can't be hashed/);
+    } finally {
+      rmSync(folder, { recursive: true });
+    }
   });
 
   it('runs the undo of the environment file, whatever a journal says', async () => {

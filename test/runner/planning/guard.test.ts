@@ -43,6 +43,19 @@ describe('guard', () => {
     });
   }
 
+  it('exempts a drill without faults only if its probes just read, and names the probe that does more', () => {
+    const looking = { ...input({ kill: [] }), scenario: sampleScenario({ faults: [] }), faults: [], span: { wallMs: Date.parse('2026-12-01T10:00:00Z'), takesMs: 0 } };
+    const probeChanges = ['probe p writes'];
+    const blackouts = [{ from: '2026-01-01', to: '2027-01-01', why: 'freeze' }];
+    for (const [rules, says] of [[{ protected: true }, '--allow-protected'], [{ timeZone: 'UTC', blackouts }, 'blackout'], [{ requireApproval: true }, '--approval to firedrill run']] as const) {
+      const given = { ...looking, environment: sampleEnvironment(rules) };
+      assert.deepEqual(refusalsFor(given), []);
+      assert.match(refusalsFor({ ...given, probeChanges }).join(), new RegExp(`${says}.*\\(this applies because probe p writes\\)$`));
+    }
+    assert.deepEqual(refusalsFor({ ...looking, probeChanges }), []);
+    assert.deepEqual(refusalsFor({ ...looking, probeChanges, environment: sampleEnvironment({ protected: true }), allowProtected: 'staging' }), []);
+  });
+
   it('lets through what is protected when its name was typed, and only that', () => {
     const given = { ...input({ kill: [1, 2, 3, 4, 5] }), environment: sampleEnvironment({ protected: true }), allowProtected: 'staging' };
     assert.match(refusalsFor(given).join('\n'), /^etcd would lose quorum: [^\n]*$/);
