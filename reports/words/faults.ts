@@ -15,7 +15,7 @@ export function faultInWords<Fault extends FaultFacts>(fault: Fault): Omit<Fault
 
 function effectOf(fault: FaultFacts, { value, saw, noticed }: EffectFacts): string {
   if (value === 'hit-nothing') return allSpared(fault.spared);
-  const seen = noticed ? noticeOf(noticed) : saw.join(', ');
+  const seen = noticed ? noticeOf(noticed) : saw.length > 0 ? listed(saw, 3) : '';
   return value === 'seen' ? clauses(seen, sparedInPart(fault)) : seen || 'nobody looked';
 }
 

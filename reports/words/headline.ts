@@ -1,6 +1,6 @@
 import { count } from '../../runner/core/counts.ts';
 import { roughTime, time } from '../../runner/core/durations.ts';
-import { listedInProse } from '../../runner/core/lists.ts';
+import { listed, listedInProse } from '../../runner/core/lists.ts';
 import type { JudgedRun, RunFacts, SloFacts } from '../../runner/judging/index.ts';
 import { causeInWords } from './causes.ts';
 import { partsOfEnding, reasonOfEnd } from './endings.ts';
@@ -98,9 +98,10 @@ function brokenBesides({ slos }: RunFacts, lead: string): string[] {
 }
 
 /** Three things that a reader must not mix up: what firedrill restored, what the platform brought back, and what is still missing. */
-function leftBehind(run: RunFacts, { wasUndone, notBack }: { readonly wasUndone: boolean; readonly notBack: readonly string[] }): string {
+function leftBehind(run: RunFacts, { wasUndone, notBack, stillBad = [] }: { readonly wasUndone: boolean; readonly notBack: readonly string[]; readonly stillBad?: readonly string[] | undefined }): string {
   if (actsOf(run).length === 0) return 'nothing was broken';
   const restored = wasUndone ? 'all faults were undone' : 'there was nothing to undo';
-  if (notBack.length === 0) return run.waterfall.length === 0 ? restored : `${restored}, and everything that was hit is back`;
+  if (notBack.length === 0 && run.waterfall.length === 0) return restored;
+  if (notBack.length === 0) return stillBad.length > 0 ? `${restored}, but checks were still failing (probe ${listed(stillBad, 3)})` : `${restored}, and everything that was hit is back`;
   return `${restored}, but ${listedInProse(notBack)} ${notBack.length === 1 ? 'is' : 'are'} not back yet`;
 }

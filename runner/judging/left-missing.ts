@@ -25,7 +25,7 @@ export function notBackOf(recoveries: readonly RecoveryFacts[]): string[] {
   return [...new Set(recoveries.flatMap(({ target, whole, notReplaced }) => (whole === null && notReplaced === undefined ? [target] : [])))];
 }
 
-function stillBad(history: History, toMs: number): { stream: string; why: string }[] {
+export function stillBad(history: History, toMs: number): { stream: string; why: string }[] {
   return recoveriesOf(history, toMs).flatMap(({ endsBad, stream, last }) => (endsBad ? [{ stream, why: last?.why ?? '' }] : []));
 }
 

@@ -4,11 +4,12 @@ import { effectOf, endedByOthers, isInDoubt, tookHold, untried } from './effect.
 import type { Doubt, VerdictBasis } from './facts/run.ts';
 import { faultBar } from './history.ts';
 import type { RecoveryFacts, SloFacts, VerdictFacts, VerdictValue } from './judged-run.ts';
-import { leftMissing, notBackOf } from './left-missing.ts';
+import { leftMissing, notBackOf, stillBad } from './left-missing.ts';
 import { measuredIn, workOfCommand } from './measured.ts';
 import { unnoticed } from './noticed.ts';
 import { idleResponses } from './responses.ts';
 import type { FaultHistory, History } from './run-history.ts';
+import { windowOf } from './slo/finding.ts';
 import { sloMet } from './waterfall/objectives.ts';
 
 /**
@@ -83,7 +84,7 @@ function endOf(history: History, recoveries: readonly RecoveryFacts[]): VerdictB
   if (all.some(isOpen)) return { code: 'not-undone' };
   if (ended.outcome === 'not-undone') return { code: wasUndone ? 'undone-later' : 'not-undone' };
   if (ended.outcome === 'finished') return undefined;
-  if (ended.outcome !== 'no-baseline') return { code: 'ended-early', wasUndone, notBack: notBackOf(recoveries) };
+  if (ended.outcome !== 'no-baseline') return { code: 'ended-early', wasUndone, notBack: notBackOf(recoveries), stillBad: stillBad(history, windowOf(history).toMs).map(({ stream }) => stream) };
   const [first] = started.scenario.faults;
   return { code: 'no-baseline', of: first === undefined ? 'measurement' : first.kind === workOfCommand.kind ? 'command' : 'faults' };
 }

@@ -82,7 +82,7 @@ function requireSlices(slices: readonly WatchedSlice[], services: readonly strin
   const missing = services.filter((service) => !slices.some((slice) => slice.service === service));
   if (missing.length === 0) return;
   const expose = `kubectl expose deployment ${quoted(missing[0]!)}${typeof select.namespace === 'string' ? ` --namespace ${quoted(select.namespace)}` : ''} --port <port>`;
-  throw new ExpectedError(`probe ${probe}: select ${describeSelect(select)}: there is no EndpointSlice for ${namesOf(missing)}: create a Service with a selector; for a Deployment, run ${expose}`);
+  throw new ExpectedError(`probe ${probe}: select ${describeSelect(select)}: there is no EndpointSlice for ${namesOf(missing)}: create a Service with a selector, for a Deployment with ${expose}`);
 }
 
 /** The standing of each endpoint that gets requests. Deduplicated, since a dual-stack pod is in two slices. */

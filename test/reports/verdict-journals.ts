@@ -73,6 +73,7 @@ export const verdictJournals = {
     code: 'halted', at: 'timeout', timeoutMs: 12_000, troubles: [{ stream: 'members', kind: 'etcd-members', value: 'bad', why: 'down: peer-3' }], absent: [{ code: 'group', name: 'peer-3', counts: 'machines', has: 0, of: 1 }],
   }),
   'a fault that could not be injected': endedFor(memberLost(fine), 'failed', { code: 'not-injected', fault: 'extra', why: 'the API did not answer' }),
+  'interrupted while a probe is failing': ended(cutOff().observe('quorum', answers(-5_800, 10_000, 'b')).add(5_000, 'fault.undone', { fault: 'zone', verified: true, said: 'restored' }), 'interrupted', 'Ctrl-C'),
   interrupted: ended(cutOff().add(5_000, 'fault.undone', { fault: 'zone', verified: true, said: 'restored' }), 'interrupted', 'Ctrl-C'),
   'not undone': ended(cutOff(), 'not-undone', 'fault zone: AWS did not answer'),
 } satisfies Record<string, readonly Entry[]>;

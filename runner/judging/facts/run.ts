@@ -13,7 +13,7 @@ export const verdictBasisSchema = oneOf('verdictBasis', 'What decided the verdic
   fact('not-undone', 'Something may still be broken'),
   fact('undone-later', "The run couldn't undo everything, but it has been undone since"),
   fact('no-baseline', 'There was no steady baseline, so this never began', { of: z.enum(['faults', 'command', 'measurement']) }),
-  fact('ended-early', "The run was aborted or interrupted, or failed; `notBack` names the targets that hadn't come back", { wasUndone: z.boolean(), notBack: list(text) }),
+  fact('ended-early', "The run was aborted or interrupted, or failed; `notBack` names the targets that hadn't come back", { wasUndone: z.boolean(), notBack: list(text), stillBad: list(text).optional().describe('The probes that were still failing') }),
   fact('journal-gaps', 'Entries of the journal are missing', { gaps: number }),
   fact('not-as-before', "Others changed something, so it couldn't be restored", { what: list(recorded) }),
   fact('no-slo', 'There is no SLO that could be judged'),

@@ -29,7 +29,7 @@ describe('endpoints', () => {
   });
 
   it('refuses a Service that is not there, and a selection that names none', async () => {
-    await assert.rejects(openOnCluster(endpoints, { select: { names: ['nosuch'] } }), /no EndpointSlice for nosuch: create a Service with a selector; for a Deployment, run kubectl expose deployment nosuch/);
+    await assert.rejects(openOnCluster(endpoints, { select: { names: ['nosuch'] } }), /no EndpointSlice for nosuch: create a Service with a selector, for a Deployment with kubectl expose deployment nosuch/);
     await assert.rejects(openOnCluster(endpoints), /select.names must list the Services/);
   });
 });
