@@ -1,6 +1,6 @@
 import { ExpectedError } from '../runner/core/index.ts';
 import { readEnvironment, type Environment } from '../runner/environment/index.ts';
-import { steppedInto } from './inside.ts';
+import { dropStrayMarker, steppedInto } from './inside.ts';
 import { mask } from './secrets.ts';
 
 /** The platform that the user means, and the file that describes it. */
@@ -17,6 +17,7 @@ export interface ChosenEnvironment {
  */
 export async function chooseEnvironment({ env, lab }: { env?: string; lab?: string }): Promise<ChosenEnvironment | undefined> {
   if (env !== undefined && lab !== undefined) throw new ExpectedError('give --env or --lab, not both');
+  await dropStrayMarker();
   // Inside a lab, its first process is invisible: use what was found before entering.
   const file = steppedInto() ?? (lab === undefined ? env : await fileOfLab(lab));
   return file === undefined ? undefined : { environment: await readEnvironment(file, { variables: process.env, mask }), file };

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { ExpectedError, ownFolder, startTimeOf } from '../runner/core/index.ts';
 import type { Environment } from '../runner/environment/index.ts';
+import { FileRefused, readText } from '../scenarios/read-file.ts';
 import { findProgram } from './find-program.ts';
 import { userMarker, userName } from './who-runs.ts';
 
@@ -11,6 +12,22 @@ const marker = 'FIREDRILL_INSIDE';
 /** The environment file of the platform that this process has stepped into; undefined when it hasn't. */
 export function steppedInto(): string | undefined {
   return process.env[marker];
+}
+
+/** Only a platform with `enter` can have been entered. For any other file the variable is dropped: it would override --env and --env-from. */
+export async function dropStrayMarker(): Promise<void> {
+  const file = steppedInto();
+  if (file !== undefined && !(await hasEnter(file))) delete process.env[marker];
+}
+
+async function hasEnter(file: string): Promise<boolean> {
+  const [{ parseDocument }, { environmentLimitBytes }] = await Promise.all([import('yaml'), import('../runner/environment/index.ts')]);
+  try {
+    return parseDocument(await readText(file, environmentLimitBytes)).has('enter');
+  } catch (error) {
+    if (error instanceof FileRefused) return false;
+    throw error;
+  }
 }
 
 /**

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
-import { steppedInto } from './inside.ts';
+import { dropStrayMarker, steppedInto } from './inside.ts';
 import { usualEnvironmentFile } from './usual-environment.ts';
 
 /** The commands that work on the platform and nowhere else. */
@@ -22,6 +22,7 @@ interface Options {
  * @throws ExpectedError when there is no such file, or it may not be used without being named
  */
 export async function settlePlatform(command: Command): Promise<void> {
+  await dropStrayMarker();
   if (steppedInto() !== undefined) return;
   const { env, envFrom = 'none', lab, kubeconfig, from, fits } = command.opts<Options>();
   // A forecast may have no environment file, or use a saved snapshot.

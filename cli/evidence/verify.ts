@@ -80,16 +80,18 @@ async function verifyAll(journals: readonly string[], { out, signers, against, j
   }
   const missing = known.without(new Set(records.map(({ run, folder }) => run ?? folder)));
   const changed = records.filter(({ changes }) => changes.length > 0);
-  const noted = records.flatMap(({ folder, notes }) => notes.map((note) => ({ folder, note })));
+  const unknown = against === undefined ? [] : records.filter(({ run }) => !known.brought.some((receipt) => receipt.run === run));
+  const all = records.map((one) => (unknown.includes(one) ? { ...one, notes: [...one.notes, `${against} has no receipt for ${one.folder}`] } : one));
+  const noted = all.flatMap(({ folder, notes }) => notes.map((note) => ({ folder, note })));
   const lines = [
     `${count(records.length, 'record')} in ${out}: ${changed.length} changed${missing.length > 0 ? `; ${missing.length} more missing` : ''}`,
     ...changed.flatMap(({ folder, changes }) => [`${folder}: CHANGED`, ...changes.map((change) => `  ${change}`)]),
     ...missing.map((receipt) => `${receipt.run}: ${notHere(receipt)}`),
     ...[...Map.groupBy(noted, ({ note }) => note)].map(([note, some]) => `note on ${some.length === 1 ? some[0]!.folder : count(some.length, 'record')}: ${note}`),
   ];
-  print(json ? asJson({ records, missing }) : lines.join('\n'));
+  print(json ? asJson({ records: all, missing }) : lines.join('\n'));
   if (changed.length > 0) return exitCodes.broken;
-  return missing.some((one) => known.brought.includes(one)) ? exitCodes.inconclusive : exitCodes.held;
+  return unknown.length > 0 || missing.some((one) => known.brought.includes(one)) ? exitCodes.inconclusive : exitCodes.held;
 }
 
 /** The answer first, then what it rests on, then what limits it. */

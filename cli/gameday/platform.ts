@@ -3,7 +3,7 @@ import { ExpectedError } from '../../runner/core/index.ts';
 import { namedIn, type Gameday } from '../../scenarios/gameday.ts';
 import { chooseEnvironment, type ChosenEnvironment } from '../environment-file.ts';
 import { shellWords } from '../shell-words.ts';
-import { requireMayRun } from '../trust/may-run.ts';
+import { requireMayRun, type Unnamed } from '../trust/may-run.ts';
 
 /** Where a game day's drills run: the command line takes precedence over the environment that the file names, which isn't even read then. */
 export function platformOptions({ environment }: Gameday, file: string, options: NamedOptions): { env?: string; lab?: string } {
@@ -16,7 +16,7 @@ export function platformOptions({ environment }: Gameday, file: string, options:
  * @returns undefined when neither names one
  * @throws ExpectedError when it can't be read, or the file alone has chosen one that has to be named
  */
-export async function platformOfDay(gameday: Gameday, file: string, options: NamedOptions & { readonly yes?: boolean }): Promise<{ readonly platform: NamedOptions; readonly chosen: ChosenEnvironment } | undefined> {
+export async function platformOfDay(gameday: Gameday, file: string, options: NamedOptions & Pick<Unnamed, 'yes'>): Promise<{ readonly platform: NamedOptions; readonly chosen: ChosenEnvironment } | undefined> {
   const platform = platformOptions(gameday, file, options);
   const chosen = await chooseEnvironment(platform);
   if (!chosen) return undefined;

@@ -36,7 +36,7 @@ export async function scheduleCommand(file: string, options: ScheduleOptions): P
   const schedule = scheduleOf(gameday);
   const { state: folder } = options;
   if (folder === undefined) throw new ExpectedError("specify where to keep the schedule's state with --state: it ensures that each slot runs only once");
-  const onPlatform = await platformOfDay(gameday, file, options);
+  const onPlatform = await platformOfDay(gameday, file, { ...options, yes: 'always' });
   if (!onPlatform) throw new ExpectedError('specify the platform to run the drills on with --env or --lab, or with environment in the file');
   const { platform, chosen } = onPlatform;
   requireDrillApprovals(chosen.environment);

@@ -12,8 +12,8 @@ export interface Unnamed extends ChosenEnvironment {
   readonly words?: string;
   /** The suite or game day that names it; left out for the file that is used when none is named. */
   readonly by?: string;
-  /** Whether nobody is asked before something is broken there. */
-  readonly yes?: boolean | undefined;
+  /** Whether nobody is asked before something is broken there; `always` for a schedule, which has no --yes. */
+  readonly yes?: boolean | 'always' | undefined;
   /** The folder of the run or game day whose record names it. */
   readonly record?: string;
 }
@@ -48,6 +48,6 @@ export async function requireMayRun({ environment, file, by, yes, record, words 
   const references = [...new Set((await referencesIn(file)).map(({ reference }) => reference))];
   const chooses = `${by} chooses the environment ${file}, and so where ${references.length === 0 ? 'credentials' : `credentials, such as ${references.join(', ')},`} may go: ${reached.join(', ')}.`;
   // Nothing leaves a lab.
-  if (yes && !environment.enter) throw new ExpectedError(`${chooses} With --yes nobody is asked, so name it yourself: ${words}`);
+  if (yes && !environment.enter) throw new ExpectedError(`${chooses} ${yes === 'always' ? 'In a schedule' : 'With --yes'} nobody is asked, so name it yourself: ${words}`);
   process.stderr.write(`${visibleLines(`warning: ${chooses} Where others can change these files, such as in a pull request, name it yourself: ${words}`)}\n`);
 }

@@ -80,6 +80,17 @@ describe('an environment that nobody has named', () => {
     }
   });
 
+  it('takes the place of --env through FIREDRILL_INSIDE only if it has enter', async () => {
+    try {
+      for (const [more, name] of [['enter: { pid: 2, startTime: 1 }', 'inside'], ['# enter', 'theirs']]) {
+        process.env['FIREDRILL_INSIDE'] = file('inside.yaml', `name: inside\n${more}\n`);
+        assert.equal((await chosen({})).environment.name, name);
+      }
+    } finally {
+      delete process.env['FIREDRILL_INSIDE'];
+    }
+  });
+
   it('needs no agreement where it runs nothing', async () => {
     for (const says of [loggingIn({ token: 'canary-4711' }), bySsh('# ours\nHost peer-*\n  User drills\n  IdentityFile=key\n'), { reach: { kubernetes: {} } }]) await requireMayRun(await chosen(says));
   });

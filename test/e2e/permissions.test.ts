@@ -23,4 +23,14 @@ describe('firedrill permissions', () => {
     assert.match(stdout, /^# Optional: iam:SimulatePrincipalPolicy /m);
     assert.doesNotMatch(stdout.replaceAll(/^#.*$/gm, ''), /Simulate/);
   });
+
+  it("binds the watchdog's account to the roles for undoing, and to no others", async () => {
+    const all = (await documents('node-drain', '--watchdog', '--only', 'kubernetes', '--service-account', 'ops/dog')) as { kind: string; metadata: { name: string }; roleRef?: object; subjects?: object[] }[];
+    const roles = all.filter(({ kind }) => kind.endsWith('Role'));
+    assert.deepEqual([...new Set(roles.map(({ metadata }) => metadata.name))], ['firedrill-undo']);
+    assert.deepEqual(
+      all.filter(({ kind }) => kind.endsWith('Binding')).map(({ metadata, roleRef, subjects }) => [metadata, roleRef, subjects]),
+      roles.map(({ kind, metadata }) => [metadata, { apiGroup: 'rbac.authorization.k8s.io', kind, name: 'firedrill-undo' }, [{ kind: 'ServiceAccount', name: 'dog', namespace: 'ops' }]]),
+    );
+  });
 });

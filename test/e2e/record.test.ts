@@ -74,6 +74,11 @@ describe('the record of runs', function () {
     assert.match(await elsewhere(1, 'verify', second), new RegExp(`the run before it, ${first}: it has 5 lines`));
   });
 
+  it('names a run in the folder that has no receipt', async () => {
+    writeFileSync(at('receipts.txt'), await elsewhere(0, 'verify', first, '--receipts'));
+    assert.match(await elsewhere(4, 'verify', '--against', 'receipts.txt'), new RegExp(`receipts\\.txt has no receipt for ${second}`));
+  });
+
   it('names a run that is not there, and accuses nobody', async () => {
     writeFileSync(at('receipts.txt'), await elsewhere(0, 'verify', '--receipts'));
     rmSync(at('runs', first), { recursive: true });

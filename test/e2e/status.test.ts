@@ -72,6 +72,12 @@ describe('firedrill status and gameday schedule, by the command line', function 
     assert.deepEqual((await readRecords(at('state'))).map(({ type }) => type), ['started', 'stopped']);
   });
 
+  it('does not let the file alone choose a platform that gets credentials', async () => {
+    const file = files('* * * * *');
+    writeFileSync(at('environment.yaml'), 'name: nowhere\nreach: { local: {} }\n');
+    assert.match((await expectExit(2, 'gameday', 'schedule', file, '--once', '--state', at('state'), '--out', at('runs'))).stderr, /In a schedule nobody is asked, so name it yourself: --env /);
+  });
+
   const wrong: [string, string[], RegExp][] = [
     ['without a state', [], /specify where to keep the schedule's state with --state/],
     ['with an expression that is none', ['--state', 'x'], /gameday\.yaml:5:\d+ schedule\[0\]\.cron is "61 \* \* \* \*"; .*Invalid value for minute: 61/],
