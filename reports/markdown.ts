@@ -32,7 +32,7 @@ const wholeBytes = 59_000;
 
 /** All sections when they fit; else as many as do, a line that says so, and how to run it again. */
 function fitted(all: readonly string[]): readonly string[] {
-  const closing = ['… and the rest, which is too long for here, in report.json.', ...all.slice(-2)];
+  const closing = ['… and the rest, which is too long to show here, is in report.json.', ...all.slice(-2)];
   let sizeBytes = Buffer.byteLength(closing.join('\n\n'));
   const tooMuch = all.findIndex((section) => (sizeBytes += Buffer.byteLength(section) + 2) > wholeBytes);
   if (tooMuch === -1 || tooMuch >= all.length - 2) return all;

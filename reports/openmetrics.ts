@@ -73,8 +73,8 @@ function ofRecoveries({ waterfall }: JudgedRun): Family[] {
 function ofProbes({ probes }: JudgedRun): Family[] {
   const streams = probes.flatMap((probe) => probe.streams.map((stream) => ({ stream, labels: { probe: probe.name, stream: stream.name, kind: probe.kind } })));
   return [
-    family('probe_answers', 'How many answers a probe got or, of one that counts requests, how many requests were so.', streams.flatMap(({ stream, labels }) => answers.map((value) => ({ labels: { ...labels, value }, value: stream[value] })))),
-    family('probe_outages', 'How many outages a probe saw, without those that may have been none.', streams.map(({ stream, labels }) => ({ labels, value: certainOutages(stream.outages).length }))),
+    family('probe_answers', 'How many answers a probe got or, of one that counts requests, how many requests had this result.', streams.flatMap(({ stream, labels }) => answers.map((value) => ({ labels: { ...labels, value }, value: stream[value] })))),
+    family('probe_outages', 'How many outages a probe saw, not counting uncertain ones.', streams.map(({ stream, labels }) => ({ labels, value: certainOutages(stream.outages).length }))),
     family('probe_longest_outage_seconds', 'The longest of them; zero if there was none.', streams.flatMap(({ stream, labels }) => {
       const longest = longestOutage(certainOutages(stream.outages));
       return known((longest?.end === null ? Infinity : (longest?.lengthMs ?? 0)) / 1_000, labels);

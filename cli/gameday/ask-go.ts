@@ -89,7 +89,7 @@ async function nextAnswer(isFirst: boolean, { conversation, interrupt, lead, key
     if (name.said) return { who: name.who, ...name.said, isLast: false };
     const meant = nearestKey(name.who);
     if (meant !== undefined) {
-      conversation.say(`“${name.who}” is no key here, and like “${meant}”. For a person of that name: ${name.who}: go`);
+      conversation.say(`“${name.who}” is not a key here, but looks like “${meant}”. For a person of that name: ${name.who}: go`);
       continue;
     }
     for (;;) {

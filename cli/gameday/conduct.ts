@@ -125,7 +125,7 @@ class Day {
     const { journal, conversation, clock, stopCommand } = this.#input;
     const { gameday, environment, seed, steps } = this.#started;
     const text = announcementText({ gameday, environment, seed, steps, wallMs: clock.wall(), stopCommand });
-    conversation.say(`To copy, for those who have to be told:\n\n${text}\n`);
+    conversation.say(`Copy this for those who need to know:\n\n${text}\n`);
     await journal.append('announcement', { text });
   }
 

@@ -140,7 +140,7 @@ async function dayAgain(folder: string, file: string | undefined, options: Gamed
   const platform = named ?? started.platform;
   const chosen = await chooseEnvironment(platform);
   if (chosen?.environment.name !== started.environment) {
-    throw new ExpectedError(`game day ${started.day} is one of environment ${started.environment}, not of ${chosen?.environment.name ?? 'none'}; name that one with --env or --lab`);
+    throw new ExpectedError(`game day ${started.day} belongs to environment ${started.environment}, not to ${chosen?.environment.name ?? 'none'}; name that one with --env or --lab`);
   }
   if (!named && platform.env !== undefined) await requireMayRun({ ...chosen, record: folder });
   const outside = outsideHours(started.gameday, { wallMs: realClock.wall(), takesMs: 0 });

@@ -39,7 +39,7 @@ ${figure('open findings', open.length, `${addressed.length} addressed`)}
 ${notes.length > 0 && section('limits', 'Read this first', html`<ul class="differences">${notes.map((note) => html`<li>${note}</li>`)}</ul>`)}
 ${section('open', 'Findings that are open', open.length === 0 ? html`<p>None.</p>` : findingTable(open, folderOf, evidence))}
 ${section('addressed', 'Findings that were addressed', addressed.length === 0 ? html`<p>None.</p>` : [html`<p class="faint">The same drill, on the same platform, held when it was run again.</p>`, findingTable(addressed, folderOf, evidence)])}
-${section('coverage', 'What is tested, and when it was last', coverage.length === 0 ? html`<p>Nothing.</p>` : coverageTable(evidence))}
+${section('coverage', 'What is tested, and when it last ran', coverage.length === 0 ? html`<p>Nothing.</p>` : coverageTable(evidence))}
 ${section('tests', 'All tests', runs.length === 0 ? html`<p>None.</p>` : runTable(runs, folderOf))}
 ${days.length > 0 && section('days', 'Game days', dayTable(days, folderOf))}
 ${section('records', 'Records and their hashes', [html`<p class="faint">SHA-256 of each journal. <code>sha256sum --check SHA256SUMS</code> checks this folder, and <code>firedrill verify</code> each run.</p>`, recordTable([...runs, ...days.map((one) => ({ run: one.day, record: one.record }))])])}

@@ -48,7 +48,7 @@ export function caveats({ runs, days, findings }: Evidence): string[] {
   return [
     ...told(count(({ record }) => record.changes.length > 0), 'have a record that was changed after it was written: they address no finding'),
     ...(changedDays > 0 ? [`${changedDays} of ${days.length} game days have a record that was changed after it was written`] : []),
-    ...told(count(({ record }) => record.changes.length === 0 && record.proof !== 'signature'), 'are not signed: whoever could write to their folders could change them unseen'),
+    ...told(count(({ record }) => record.changes.length === 0 && record.proof !== 'signature'), 'are not signed: whoever could write to their folders could change them undetected'),
     ...told(count(({ record }) => record.signature?.expired === true), 'are signed with a key that has since expired: whoever still has it could have backdated them'),
     ...told(count(({ by }) => by === null), "don't say who ran them"),
     ...told(count(({ approval }) => approval === null), 'have no recorded approval'),

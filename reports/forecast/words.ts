@@ -32,7 +32,7 @@ export function withoutApiText(cell: ServiceForecast['withoutApi'], wants: numbe
 
 /** The note on the control plane column: which nodes, and which drill tests it. */
 export function controlPlaneText({ nodes, needs }: NonNullable<Forecast['controlPlane']>): string {
-  return `control plane lost: ${count(Math.max(1, nodes.length - needs + 1), 'node')} of ${nodes.join(', ')}. What runs goes on, and nothing is replaced. firedrill run control-plane-quorum-loss shows it`;
+  return `control plane lost: ${count(Math.max(1, nodes.length - needs + 1), 'node')} of ${nodes.join(', ')}. Running pods keep running, but nothing is replaced. firedrill run control-plane-quorum-loss shows it`;
 }
 
 /** What a service loses with the mesh's daemon of a node. */
@@ -57,7 +57,7 @@ export function backText({ back, afterMs = 0, why }: Pick<Cell, 'back' | 'afterM
     case 'elsewhere': return `started on another node after about ${Math.max(1, Math.round(afterMs / 60_000))} min`;
     case 'replaced': return 'back when its group has started a new machine';
     case 'stays': return `down until what failed is back${because}`;
-    default: return `whether it comes back by itself can't be told${because}`;
+    default: return `may or may not come back by itself${because}`;
   }
 }
 
@@ -135,10 +135,10 @@ export function headline({ services, risks, zones }: Forecast): string {
     ...(zone.length > 0 ? [`${are(zone)} one zone away${one.length > 0 ? '' : ' from being down'}`] : []),
   ];
   const doubtful = services.length - known.length;
-  const rest = `${doubtful > 0 ? `; of ${doubtful} nothing is known` : ''}${risks.some(({ open }) => open) ? '' : `; no ${parts.length > 0 ? 'other ' : ''}risk was found`}`;
+  const rest = `${doubtful > 0 ? `; nothing is known about ${count(doubtful, 'service')}` : ''}${risks.some(({ open }) => open) ? '' : `; no ${parts.length > 0 ? 'other ' : ''}risk was found`}`;
   if (parts.length > 0) return `${parts.join(', ')}${rest}`;
   const isSure = services.every((service) => [...service.zones, ...(service.worst ? [service.worst] : [])].every(({ state }) => state !== 'unknown'));
-  return `${isSure ? 'No service' : 'As far as is known, no service'} is down when one machine${zones.length > 0 ? ' or one zone' : ''} is${rest}`;
+  return `${isSure ? 'No service' : 'As far as is known, no service'} goes down if one machine${zones.length > 0 ? ' or one zone' : ''} is lost${rest}`;
 }
 
 const badness = { down: 0, unknown: 1, weaker: 2, fine: 3 } as const;

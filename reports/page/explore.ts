@@ -29,5 +29,5 @@ export const keysDialog: Markup = html`<dialog id="keys" aria-labelledby="keys-t
 <table class="plain keys" role="table">${tableHead([['key'], ['does']])}
 <tbody role="rowgroup">${keys.map(([names, does]) => html`<tr role="row">${rowHead(names.map((one) => html`<kbd>${one}</kbd> `))}${cell(does)}</tr>`)}</tbody></table>
 <p>With a pointer: drag across the charts to zoom, click to make an instant the page’s address, double-click for the whole run; Ctrl and the wheel zoom too.</p>
-<p><label><input type="checkbox" id="single-keys" checked=""/> keys of a single sign are on</label></p>
+<p><label><input type="checkbox" id="single-keys" checked=""/> enable single-key shortcuts</label></p>
 <form method="dialog"><button>close</button></form></dialog>`;

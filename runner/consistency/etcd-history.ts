@@ -104,7 +104,7 @@ export class EtcdHistory {
     if ('op' in record) this.#operation(record, line);
     else if ('watch' in record) this.watches.push(checkedWatch(record));
     else if ('hash' in record) this.hashes.push(checkedHash(record));
-    else throw new BadRecord('neither an operation ("op"), nor of a watch ("watch"), nor a hash ("hash")');
+    else throw new BadRecord('neither an operation ("op"), nor a watch event ("watch"), nor a hash ("hash")');
   }
 
   /** No record is added from now on. */
@@ -246,12 +246,12 @@ export class EtcdHistory {
     let before = '';
     for (const row of rows) {
       const [rowKey, value, mod, create, version, lease] = row;
-      if (rowKey < before) throw new BadRecord(`the key ${JSON.stringify(rowKey)} stands behind ${JSON.stringify(before)}; give rows in the order of their keys`);
+      if (rowKey < before) throw new BadRecord(`the key ${JSON.stringify(rowKey)} comes after ${JSON.stringify(before)}; give rows in the order of their keys`);
       before = rowKey;
       this.rowKey.push(this.keys.indexOf(text(rowKey, 'a key')));
       this.rowValue.push(this.values.indexOf(text(value, 'a value')));
       const modified = whole(mod, 'a mod_revision');
-      if (modified < 1) throw new BadRecord('a mod_revision is 0; what a read gave is placed by it');
+      if (modified < 1) throw new BadRecord('a mod_revision is 0; it is needed to order what a read returned');
       this.rowMod.push(modified);
       this.rowCreate.push(create === undefined ? 0 : whole(create, 'a create_revision'));
       this.rowVersion.push(version === undefined ? 0 : whole(version, 'a version'));

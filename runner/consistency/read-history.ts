@@ -38,7 +38,7 @@ export async function readHistory(path: string, format: HistoryFormat | 'auto', 
         const found = formatOf(line);
         if (found) reader = readerOf(found, path);
         // Logs begin with lines of other loggers.
-        else if (number > 1000) throw new BadRecord('and all before it are of no format that is known; give --format');
+        else if (number > 1000) throw new BadRecord('and all lines before it are in no known format; give --format');
       }
       if (!reader) return;
       try {
@@ -48,7 +48,7 @@ export async function readHistory(path: string, format: HistoryFormat | 'auto', 
         throw error;
       }
     });
-    if (!reader) throw new BadRecord('has no line of a format that is known; give --format firedrill, jepsen or porcupine');
+    if (!reader) throw new BadRecord('has no line in a known format; give --format firedrill, jepsen or porcupine');
     if (reader instanceof EtcdHistoryReader) return { kind: 'etcd', history: reader.end() };
     return { kind: 'plain', operations: reader.end(), usual: reader instanceof JepsenReader ? 'cas-register' : 'kv' };
   } catch (error) {

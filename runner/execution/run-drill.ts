@@ -156,8 +156,8 @@ async function runLocked(input: DrillInput, holding: Holding): Promise<JudgedRun
   const outcome = await run({ ...input, ...prepared, warnings, platform, previous, by, world, journal, words: host.journalWords, clock: realClock, versions, approved, interrupt: AbortSignal.any([input.interrupt, lock.ended, ...(mayLeave ? [lost] : [])]) });
   // Dismiss the watchdog only if everything was verified as restored; otherwise it takes over when this run ends.
   holding.isArmed = outcome === 'not-undone' && watchdog !== undefined;
-  if (holding.isArmed && lost.aborted) say(`nobody goes on trying to undo what is left, as the watchdog is gone: firedrill recover ${quoted(folder)}`);
-  else if (holding.isArmed) say('the watchdog goes on trying to undo what is left, until it is or until firedrill recover takes over');
+  if (holding.isArmed && lost.aborted) say(`the watchdog is gone, so nothing is trying to undo what is left: firedrill recover ${quoted(folder)}`);
+  else if (holding.isArmed) say('the watchdog goes on trying to undo what is left, until it succeeds or firedrill recover takes over');
   else await end();
   holding.noteIn(undefined);
   return conclude(input, journal, notifier, told);

@@ -34,7 +34,7 @@ export async function verifyRun(folder: string, signers?: string, receiptsOf: (r
   const misfits = [
     ...(check.misfit ? [`line ${check.misfit.line} ${check.misfit.why}`] : []),
     ...check.files.flatMap(({ file, why }) => (why === null ? [] : [`${file} ${why}`])),
-    ...signatures.flatMap(({ file, lines, key }) => (key === null ? [`${file} does not fit the first ${lines} lines: they were changed or cut, or it was`] : [])),
+    ...signatures.flatMap(({ file, lines, key }) => (key === null ? [`${file} does not fit the first ${lines} lines: they were changed or cut, or the signature was changed`] : [])),
   ];
   const untrusted = signers === undefined ? [] : whyUntrusted(check, signature, signers);
   const { run, lines, sha256, hashedFrom } = check;
@@ -59,14 +59,14 @@ function whyUntrusted({ lines }: JournalCheck, signature: JournalSignature | nul
 function notesOn({ lines, hashedFrom, torn, ended, files }: JournalCheck, signature: JournalSignature | null, signers: string | undefined): string[] {
   const unhashed = files.flatMap(({ file, hashed }) => (hashed ? [] : [file]));
   return [
-    ...(torn ? ['its last line is half-written: who wrote it was killed, or the disk was full'] : []),
-    ...(ended ? [] : ['it has no end: who wrote it was killed or still writes, or its end was cut off']),
+    ...(torn ? ['its last line is half-written: its writer was killed, or the disk was full'] : []),
+    ...(ended ? [] : ['it has no end: its writer was killed or is still running, or its end was cut off']),
     ...(hashedFrom === null ? ['it has no hashes: an early version of firedrill wrote it, or somebody took them out'] : []),
     ...(hashedFrom !== null && hashedFrom > 1 ? [`its first ${hashedFrom - 1} lines have no hashes of their own: an early version of firedrill wrote them, or they are copies`] : []),
     ...(unhashed.length > 0 ? [`it has no hash of ${unhashed.join(', ')}`] : []),
     ...(signature || hashedFrom === null ? [] : ['it is not signed: whoever can write to its folder can change it and make new hashes, or cut off its end']),
     ...(signature?.expired ? [`${signers} no longer allows its key, and only the journal's own timestamps say that it was signed in time; if that key may have leaked, remove it from the file`] : []),
-    ...(signature && signers === undefined ? ['whose key that is was not checked: name the file of allowed signers with --signers'] : []),
+    ...(signature && signers === undefined ? ['the key\'s owner was not checked: name the file of allowed signers with --signers'] : []),
     ...(signature && signers === undefined && signature.lines < lines ? [afterSignature(signature, lines)] : []),
   ];
 }

@@ -138,14 +138,14 @@ describe('firedrill forecast', function () {
     await page.goto(pathToFileURL(file('mesh.html')).href);
     const press = (name: string): Promise<void> => page.getByRole('button', { name, exact: true }).click();
     const payments = page.locator('.taken li', { hasText: 'payments' }).locator('.state');
-    await page.getByLabel('lose only linkerd of what is pressed').check();
+    await page.getByLabel('lose only linkerd on the selected machines').check();
     await press('node-0');
     assert.equal(await payments.textContent(), '2 of 3');
     await press('node-1');
     await press('node-2');
     assert.equal(await payments.textContent(), 'cut off');
     assert.match((await page.locator('#taken').textContent())!, /^Without linkerd on node-0, node-1, node-2: 0 down, 1 cut off, 0 weaker, 1 as before/);
-    await page.getByLabel('lose only linkerd of what is pressed').uncheck();
+    await page.getByLabel('lose only linkerd on the selected machines').uncheck();
     assert.equal(await payments.textContent(), 'down');
     await press('etcd');
     assert.deepEqual(await page.locator('.places .has').allTextContents(), ['peer-0', 'peer-3', 'peer-1', 'peer-4', 'peer-2']);

@@ -333,7 +333,7 @@ describe('the HTML report in a real browser', function () {
     const { page } = await opened('held', 768, 'dark');
     await page.keyboard.press('?');
     assert.equal(await page.getByRole('dialog', { name: 'Keys' }).isVisible(), true);
-    await page.getByLabel('keys of a single sign are on').uncheck();
+    await page.getByLabel('enable single-key shortcuts').uncheck();
     await page.keyboard.press('Escape');
     const before = await page.locator('#shown').textContent();
     await page.keyboard.press('+');

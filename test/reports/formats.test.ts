@@ -102,7 +102,7 @@ describe('the Markdown report', () => {
       ...mentions, slos: many(mentions.slos), faults: many(runFullOf('@'.repeat(500), abortedRun).faults), waterfall: many(mentions.waterfall), notes: many(mentions.notes),
       loads: many(runFullOf('@'.repeat(500), requestsRun).loads!), changes: many(runFullOf('@'.repeat(500), abortedRun).changes!), probes: many(runFullOf('@'.repeat(500), requestsRun).probes),
     };
-    assert.match(render('markdown', worst), /\n\n… and the rest, which is too long for here, in report\.json\.\n\n## Run it again\n/);
+    assert.match(render('markdown', worst), /\n\n… and the rest, which is too long to show here, is in report\.json\.\n\n## Run it again\n/);
     for (const run of [huge, plain, worst]) {
       const markdown = render('markdown', run);
       assert.ok(Buffer.byteLength(markdown) < 60_000, `${Buffer.byteLength(markdown)} bytes`);

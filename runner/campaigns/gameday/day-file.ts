@@ -84,6 +84,6 @@ export async function readDay(folder: string): Promise<DayEntry[]> {
 function parseDay(text: string, path: string): DayEntry[] {
   const once = new Map(parseJournal(text, path).map((entry) => [JSON.stringify(entry), entry]));
   const entries = [...once.values()] as unknown as DayEntry[];
-  if (entries[0]?.type !== 'day.started') throw new ExpectedError(`${path} does not begin with a day that started: there is nothing to tell of it`);
+  if (entries[0]?.type !== 'day.started') throw new ExpectedError(`${path} does not begin with day.started: there is nothing to report`);
   return entries;
 }

@@ -11,7 +11,7 @@ export interface Shard {
 export function parseShard(text: string): Shard {
   const [, index, of] = (/^([1-9]\d{0,2})\/([1-9]\d{0,2})$/.exec(text) ?? []).map(Number);
   if (index !== undefined && of !== undefined && index <= of) return { index, of };
-  throw new ExpectedError(`--shard is "${text}"; give which of how many, such as 2/4`);
+  throw new ExpectedError(`--shard is "${text}"; give the shard and the total, such as 2/4`);
 }
 
 /**

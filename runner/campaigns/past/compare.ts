@@ -178,8 +178,8 @@ function notesOf(sides: readonly Side[], baseline: DrillBaseline | undefined): s
   const environments = new Set([...runs.map(({ environment }) => environment), ...(baseline ? [baseline.environment] : [])]);
   const incomplete = runs.filter(({ complete }) => !complete);
   return [
-    ...(measures.size > 1 ? ['they do not all break, watch and ask for the same things: their times are not of one kind'] : []),
-    ...(environments.size > 1 ? [`they are of different environments: ${[...environments].join(', ')}`] : []),
-    ...incomplete.map(({ run }) => `${run} did not come to its own end, or broke nothing: its figures are left out`),
+    ...(measures.size > 1 ? ['they do not all break, watch and ask for the same things: their times are not comparable'] : []),
+    ...(environments.size > 1 ? [`they are from different environments: ${[...environments].join(', ')}`] : []),
+    ...incomplete.map(({ run }) => `${run} ended early, or broke nothing: its figures are left out`),
   ];
 }

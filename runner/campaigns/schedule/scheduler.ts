@@ -64,7 +64,7 @@ export async function runSchedule(input: SchedulerInput): Promise<number[]> {
       await state.append({ type: 'missed', ...dueOf(last), count, first: timeOf(first.atMs), why });
       note(count === 1 ? `missed: ${last.key}: ${why}` : `missed: ${count} slots of ${last.of}, from ${first.wall} to ${last.wall} in ${last.timeZone}: ${why}`);
     }
-    missedBecause = 'the clock went on while nothing was looked at';
+    missedBecause = 'its time passed between two checks of the clock';
     const slot = due.find(mayRun);
     if (slot) {
       ran.add(slot.of);
@@ -87,7 +87,7 @@ async function start({ recurring, state, clock, look, note, once = false }: Sche
   const before = stateOf(state.records);
   for (const open of before.open) {
     const { run, todo } = await look(open);
-    const why = open.begun ? `its scheduler was gone before drill ${open.begun.drill} had ended` : 'its scheduler was gone before a drill of it had begun, or between two';
+    const why = open.begun ? `its scheduler was gone before drill ${open.begun.drill} had ended` : 'its scheduler was gone before its first drill, or between two drills';
     await state.append({ type: 'interrupted', slot: open.claimed.slot, why, todo, ...(run === undefined ? {} : { run }) });
     note(`interrupted: ${open.claimed.slot}: ${why}; it is not run again; ${todo}`);
   }

@@ -47,7 +47,7 @@ export async function openStateFile(folder: string, clock: Clock): Promise<State
           await file.appendFile(`${JSON.stringify(whole)}\n`);
           await file.sync();
         } catch (error) {
-          throw new ExpectedError(`the state of the schedule can't be written, so nothing more is begun: ${path}: ${messageOf(error)}`, undefined, { cause: error });
+          throw new ExpectedError(`the state of the schedule can't be written, so nothing more is started: ${path}: ${messageOf(error)}`, undefined, { cause: error });
         }
         records.push(whole);
         return whole;

@@ -20,7 +20,7 @@ const closing: Readonly<Record<string, string>> = { '[': ']', '(': ')', '{': '}'
  * @throws BadRecord where there is none, {@link Unfinished} where the text ends before it does
  */
 export function readEdn(text: string, from = 0, depth = 0): { readonly value: Edn; readonly end: number } {
-  if (depth > deepest) throw new BadRecord('has values within values, too deep for an operation');
+  if (depth > deepest) throw new BadRecord('is nested too deeply for an operation');
   const at = past(blank, text, from);
   if (text.startsWith('#_', at)) throw new BadRecord('leaves a value out with #_; remove both');
   if (text[at] === '#') return text[at + 1] === '{' ? readList(text, at + 1, depth) : readEdn(text, past(tag, text, at), depth + 1);

@@ -77,7 +77,7 @@ export class JepsenReader {
       this.#pairing.invoked(process, key, call, number);
       return;
     }
-    if (this.#asked.get(process) !== f) throw new BadRecord(`process ${process} has an answer to nothing that it called`);
+    if (this.#asked.get(process) !== f) throw new BadRecord(`process ${process} has an answer without a matching call`);
     if (type === ':ok') this.#pairing.ended(process, 'ok', f === 'read' ? answerOf(value, this.#pairing.keyOf(process)) : null);
     else if (type === ':info') this.#pairing.ended(process, 'lost', null);
     // A failure that gives another reason than its own operands may have been refused without a look.
@@ -107,10 +107,10 @@ function eventInWords(line: string): Event | undefined {
 }
 
 function eventOfMap(map: Edn): Event {
-  if (!(map instanceof Map)) throw new BadRecord('is not an operation; give such as {:process 0, :type :invoke, :f :write, :value 4}');
+  if (!(map instanceof Map)) throw new BadRecord('is not an operation; give one such as {:process 0, :type :invoke, :f :write, :value 4}');
   const [process, type, f] = [':process', ':type', ':f'].map((key) => {
     const value = (map as ReadonlyMap<string, Edn>).get(key);
-    if (typeof value !== 'string') throw new BadRecord(`has no ${key}; give such as {:process 0, :type :invoke, :f :write, :value 4}`);
+    if (typeof value !== 'string') throw new BadRecord(`has no ${key}; give one such as {:process 0, :type :invoke, :f :write, :value 4}`);
     return value;
   }) as [string, string, string];
   return { process, type, f, value: map.get(':value') ?? 'nil', failed: (map.get(':error') ?? 'nil') !== 'nil' };

@@ -26,7 +26,7 @@ export class Pairing {
   ended(client: string, end: 'ok' | 'nothing' | 'differs' | 'lost', answer: Value): void {
     this.#place += 1;
     const told = this.#open.get(client);
-    if (!told) throw new BadRecord(`process ${client} has an answer to nothing that it called`);
+    if (!told) throw new BadRecord(`process ${client} has an answer without a matching call`);
     this.#open.delete(client);
     if (end === 'nothing') told.isWithout = true;
     if (end === 'differs') told.differs = true;

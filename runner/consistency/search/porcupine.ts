@@ -24,7 +24,7 @@ export class PorcupineReader {
       const match = pattern.exec(line);
       // The process died while it wrote it.
       if (!match && torn && !line.includes('}', from)) return;
-      if (!match) throw new BadRecord('is not an operation; give such as {:process 0, :type :invoke, :f :put, :key "0", :value "x"}');
+      if (!match) throw new BadRecord('is not an operation; give one such as {:process 0, :type :invoke, :f :put, :key "0", :value "x"}');
       this.#takeOperation(match as unknown as Operation, number);
     }
   }

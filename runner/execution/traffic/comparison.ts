@@ -96,7 +96,7 @@ export class Comparison {
     const masked = await this.#normalised([mask.text(bodies[0]), mask.text(bodies[1])]);
     if (!masked) return 'body';
     const [first, copy] = masked;
-    if (first === copy) return 'body, in what is hidden as a secret';
+    if (first === copy) return 'body, in a part that is masked as a secret';
     let at = 0;
     while (first[at] === copy[at]) at += 1;
     const where = `body from character ${at + 1} on`;

@@ -10,7 +10,7 @@ export function figuresOf(run: JudgedRun): Figure[] {
   return [
     { name: 'firedrill.run.duration', of: 'from the start of a run to its end', unit: 's', kind: 'gauge', points: [{ value: (run.run.endMs - run.run.startMs) / 1_000, attributes: { ...common, 'firedrill.verdict': run.verdict.value } }] },
     { name: 'firedrill.probe.answers', of: 'answers of a probe, or requests of one that counts them', unit: '{answer}', kind: 'counter', points: each(({ stream: { good, bad, unknown } }) => ({ good, bad, unknown }), 'firedrill.value') },
-    { name: 'firedrill.probe.outage', of: 'how long the outages of a probe were, without those that may have been none', unit: 's', kind: 'gauge', points: each(({ stream }) => outages(stream), 'firedrill.of') },
+    { name: 'firedrill.probe.outage', of: 'how long the outages of a probe were, not counting uncertain ones', unit: 's', kind: 'gauge', points: each(({ stream }) => outages(stream), 'firedrill.of') },
     { name: 'firedrill.probe.latency', of: 'what good answers took', unit: 's', kind: 'gauge', points: each(({ stream }) => latencies(stream), 'firedrill.of') },
     { name: 'firedrill.slo.verdict', of: '1 for the verdict on an SLO', unit: '1', kind: 'gauge', points: run.slos.map((slo) => ({ value: 1, attributes: { ...common, 'firedrill.slo': slo.name, 'firedrill.verdict': slo.verdict } })) },
     { name: 'firedrill.slo.used', of: 'the part of what an SLO allows that was used: above 1 it is broken', unit: '1', kind: 'gauge', points: run.slos.flatMap(({ name, used }) => (used === null || !Number.isFinite(used) ? [] : [{ value: used, attributes: { ...common, 'firedrill.slo': name } }])) },

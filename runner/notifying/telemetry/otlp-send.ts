@@ -61,7 +61,7 @@ function httpOptions(signal: OtlpSignal, { settings, timeoutMs }: OtlpReceiver) 
 async function taken<T>(exporter: OTLPExporterBase<T>, data: T): Promise<void> {
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   try {
-    exporter.export(data, ({ code, error }) => (code === 0 ? resolve() : reject(error ?? new Error('it was not taken'))));
+    exporter.export(data, ({ code, error }) => (code === 0 ? resolve() : reject(error ?? new Error('it was not accepted'))));
     await promise;
   } finally {
     await exporter.shutdown();

@@ -51,7 +51,7 @@ describe('a game day', () => {
     day.replies = ['goo', 'sotp', 'a', 'dashbord', '', 'Jo: go', '', ...go, ''];
     const { drills } = await day.lead();
     assert.deepEqual(drills[0]!.answers, [{ who: 'Jo', go: true, why: '' }]);
-    assert.match(day.text(), /“goo” is no key here, and like “go”\. For a person of that name: goo: go/);
+    assert.match(day.text(), /“goo” is not a key here, but looks like “go”\. For a person of that name: goo: go/);
   });
 
   it('is ended by a no-go where the file says so, and tells what was not run', async () => {
@@ -451,7 +451,7 @@ describe('a game day', () => {
       const judged = await day.lead();
       assert.deepEqual(day.done, ['look one', 'run one as hash-of-one', 'look two', 'look two', 'run two as hash-of-two']);
       assert.deepEqual([judged.day.outcome, judged.exitCode], ['finished', 0]);
-      assert.equal(day.text().match(/To copy, for those who have to be told/g)?.length, 1);
+      assert.equal(day.text().match(/Copy this for those who need to know/g)?.length, 1);
     });
 
     it('during a drill does not run that one again, tells what its journal says, and asks', async () => {

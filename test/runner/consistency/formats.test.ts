@@ -52,10 +52,10 @@ describe('the formats of histories', () => {
     ['a return before the call', `${recordLine(head)}{"c":0,"t":[2,1],"op":"get","k":"a","kv":null,"r":1}\n`, /history:2 "t" is \[2,1\]/],
     ['an unknown operation', `${recordLine(head)}{"c":0,"t":[0,1],"op":"move"}\n`, /history:2 "op" is "move"/],
     ['a newer version', '{"firedrill":"etcd-history","version":99}\n', /history:1 "version" is 99/],
-    ['rows in no order', `${recordLine(head)}{"c":0,"t":[0,1],"op":"range","k":"a","end":"z","rows":[["c","x",2,2,1],["b","x",2,2,1]],"r":2}\n`, /history:2 the key "b" stands behind "c"/],
+    ['rows in no order', `${recordLine(head)}{"c":0,"t":[0,1],"op":"range","k":"a","end":"z","rows":[["c","x",2,2,1],["b","x",2,2,1]],"r":2}\n`, /history:2 the key "b" comes after "c"/],
     ['rows that are none', `${recordLine(head)}{"c":0,"t":[0,1],"op":"range","k":"a","end":"z","rows":[7],"r":2}\n`, /history:2 "rows" is \[7\]/],
-    ['nothing', '', /no line of a format/],
-    ['prose', 'once upon a time\n', /no line of a format/],
+    ['nothing', '', /no line in a known format/],
+    ['prose', 'once upon a time\n', /no line in a known format/],
     ['a log with an answer to nothing', 'INFO  jepsen.util - 0\t:ok\t:read\t4\nx\n', /history:1 process 0 has an answer/],
     ['a log with a strange operation', 'INFO  jepsen.util - 0\t:invoke\t:push\t4\nx\n', /history:1 its operation is :push/],
     ['a map without its type', '{:process 0, :f :read}\nx\n', /history:1 has no :type/],
@@ -65,7 +65,7 @@ describe('the formats of histories', () => {
     ['operations that were sorted by their clients', '{:index 0, :process 0, :type :invoke, :f :read}\n{:index 4, :process 0, :type :ok, :f :read}\n{:index 2, :process 1, :type :invoke, :f :read}\n', /history:3 has the :index 2 behind 4/],
     ['the same without their places', '{:time 0, :process 0, :type :invoke, :f :read}\n{:time 5000000000, :process 0, :type :ok, :f :read}\n{:time 2000000000, :process 1, :type :invoke, :f :read}\n', /history:3 has the :time 2000000000 behind/],
     ['several operations in words on a line', '0 :invoke :write 1 0 :ok :write 1\n', /history:1 has several operations/],
-    ['brackets without an end', `0 :invoke :write ${'['.repeat(100_000)}\nx\n`, /history:1 has values within values/],
+    ['brackets without an end', `0 :invoke :write ${'['.repeat(100_000)}\nx\n`, /history:1 is nested too deeply/],
     ['a broken map', '{:process 0, :type :invoke, :f :put, :key "0", :value "x"}\n{:process 0, :type :sure}\nx\n', /history:2 is not an operation/],
   ];
   for (const [what, text, message] of bad) it(`${what}: the file and the line are told`, async () => assert.rejects(read(text), message));

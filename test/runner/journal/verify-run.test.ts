@@ -129,7 +129,7 @@ describe('a run that is verified', () => {
       await signJournal(folder, join(keys, 'ours'));
       const { changes: none, proof, signature, notes } = await verifyRun(folder, signers());
       assert.deepEqual([none, proof, signature?.signer, signature?.lines, notes], [[], 'signature', 'drills@example.com', 7, []]);
-      assert.match((await verifyRun(folder)).notes.join(), /whose key that is was not checked/);
+      assert.match((await verifyRun(folder)).notes.join(), /the key's owner was not checked/);
     });
 
     it('says so when only its own timestamps put it within the life of its key', async () => {

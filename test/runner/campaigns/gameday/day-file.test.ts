@@ -115,7 +115,7 @@ describe("a game day's journal", () => {
   it('that is none, or does not begin as one, is refused with what to give', async () => {
     await assert.rejects(readDay(folder), /day\.ndjson can't be read: ENOENT.*; give the folder of a game day/);
     writeFileSync(path(), '{"seq":1,"t":0,"type":"note"}\n');
-    await assert.rejects(readDay(folder), /does not begin with a day that started/);
+    await assert.rejects(readDay(folder), /does not begin with day\.started/);
   });
 
   it('cut off anywhere still gives a report, and never a pass', () => {

@@ -78,7 +78,7 @@ describe('a shard', () => {
 
   it('is written as which of how many', () => {
     assert.deepEqual(parseShard('2/4'), { index: 2, of: 4 });
-    for (const text of ['5/4', '0/4', '2', '2/', 'a/b', '2/4/6', '-1/4']) assert.throws(() => parseShard(text), /--shard is ".*"; give which of how many, such as 2\/4/);
+    for (const text of ['5/4', '0/4', '2', '2/', 'a/b', '2/4/6', '-1/4']) assert.throws(() => parseShard(text), /--shard is ".*"; give the shard and the total, such as 2\/4/);
   });
 });
 

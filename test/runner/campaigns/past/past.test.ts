@@ -76,7 +76,7 @@ describe('runs side by side', () => {
     const odd = summed(9, { complete: false, measure: 'other', environment: 'staging' });
     const { rows, notes } = compared([{ name: 'a', runs: [summed(1)] }, { name: 'b', runs: [odd] }]);
     assert.deepEqual(rows[0]!.figures[1], null);
-    assert.match(notes.join('\n'), /not all break.*\n.*different environments: lab, staging\n.*0009 did not come to its own end/);
+    assert.match(notes.join('\n'), /not all break.*\n.*different environments: lab, staging\n.*0009 ended early/);
   });
 
   it('may be of many sides, each compared with the first', () => {

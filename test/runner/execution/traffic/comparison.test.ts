@@ -80,7 +80,7 @@ describe('answers compared with those to copies', () => {
     assert.ok(!`${hidden}${other}`.includes('4f1c'), other);
     assert.equal(half, `body from character ${mostHeard} on`);
     const { told } = await compared([[says(`a ${secret}`), says('a ***')]]);
-    assert.deepEqual(told, [{ n: 0, what: 'body, in what is hidden as a secret' }]);
+    assert.deepEqual(told, [{ n: 0, what: 'body, in a part that is masked as a secret' }]);
     const normalised = (await compared([[says(`1 ${secret}`), says(`2 ${secret}`)]], ['4f1c'])).told[0]!.what;
     assert.ok(!normalised.includes('92aa'), normalised);
   });
