@@ -41,7 +41,7 @@ const sections: readonly (readonly Section[])[] = [
   [
     { title: 'End-to-end tests', run: (output) => mocha('test:e2e', output, leftOut('test/e2e')) },
     // Needs nothing but processors, and takes what the others leave of them.
-    { title: 'Drills in simulated time', run: async (output) => sum(counted(await runs('nice', ['-n', '19', 'npm', 'run', '--silent', 'simulate'], output)), await mocha('test:simulation', output)) },
+    { title: 'Drills in simulated time', run: async (output) => sum(counted(await runs('nice', ['-n', '19', 'npm', 'run', '--silent', 'simulate', '--', all ? '1000' : '300'], output)), await mocha('test:simulation', output)) },
   ],
   [
     { title: 'In the lab', run: (output) => mocha('test:in-lab', output, leftOut('test/in-lab')) },
@@ -59,8 +59,8 @@ const sections: readonly (readonly Section[])[] = [
  */
 const onlyWithAll: Readonly<Record<string, readonly string[]>> = {
   'test/e2e': [
-    'ci-change-templates', 'ci-templates', 'clock-skew', 'contributing', 'disk-fill', 'faults-by-every-way', 'given-up-services', 'kubernetes-resize', 'kubernetes-weather', 'lab-aws-cli', 'late-aws',
-    'network-slow', 'own-kernel-ways', 'pressure', 'process-kill', 'service-stop', 'specimen-mesh', 'specimen-programs',
+    'ci-change-templates', 'ci-templates', 'clock-skew', 'contributing', 'disk-fill', 'faults-by-every-way', 'forecast', 'given-up-services', 'kubernetes-resize', 'kubernetes-weather', 'lab-aws-cli', 'late-aws',
+    'network-slow', 'own-kernel-ways', 'package', 'pressure', 'process-kill', 'service-stop', 'specimen-mesh', 'specimen-programs',
   ],
   'test/in-lab': ['approval', 'bad-weather', 'disk-full', 'during', 'etcd-lies', 'init', 'kill-at-every-step', 'killed-runs', 'lab', 'lab-life', 'lab-network', 'machine-ways', 'open-limits', 'prometheus', 'sweep'],
   'test/in-cluster': [

@@ -34,7 +34,8 @@ describe('beside a witness, in the lab with Kubernetes', function () {
       await onNode(cut);
       return running.ended;
     });
-    expectEnded(0, args, ended);
+    // Whether an SLO of the drill breaks depends on where the pods are.
+    assert.ok([0, 1].includes(ended.code!), ended.stderr);
     const outages = cluster.runs.report().probes.find(({ name }) => name === 'pods')!.streams.flatMap((stream) => stream.outages);
     assert.ok(outages.length > 0, cluster.runs.report().verdict.headline);
   });
