@@ -26,7 +26,7 @@ describe('beside a witness, in the lab with Kubernetes', function () {
   it('a node that others cut off for less time than Kubernetes needs to notice is seen as an outage', async () => {
     const node = await cluster.kubectl('get', 'pods', '-n', 'shop', '-l', 'app=web', '-o', 'jsonpath={.items[0].spec.nodeName}');
     const onNode = (script: string) => expectExit(0, 'lab', 'exec', '--lab', cluster.lab, '--machine', node, '--', 'sh', '-c', script);
-    const cut = `nft 'add table inet cut; add chain inet cut in { type filter hook prerouting priority -500; policy drop; }'; sleep 6; nft delete table inet cut`;
+    const cut = `nft 'add table inet cut; add chain inet cut in { type filter hook prerouting priority -500; }; add rule inet cut in iifname eth0 drop'; sleep 5; nft delete table inet cut`;
     const args = ['observe', '20s', '--drill', 'pod-kill', '--lab', cluster.lab, '--out', cluster.runs.path];
     const ended = await witnessed({ lab: cluster.lab, runs: cluster.runs, drill: 'pod-kill' }, async () => {
       const running = startFiredrill(args);
@@ -34,9 +34,7 @@ describe('beside a witness, in the lab with Kubernetes', function () {
       await onNode(cut);
       return running.ended;
     });
-    // Whether an SLO of the drill breaks depends on where the pods are.
-    assert.ok([0, 1].includes(ended.code!), ended.stderr);
-    const outages = cluster.runs.report().probes.find(({ name }) => name === 'pods')!.streams.flatMap((stream) => stream.outages);
-    assert.ok(outages.length > 0, cluster.runs.report().verdict.headline);
+    expectEnded(1, args, ended);
+    assert.deepEqual(cluster.runs.report().slos.filter(({ verdict }) => verdict === 'broken').map(({ probe }) => probe), ['served']);
   });
 });
