@@ -60,9 +60,9 @@ const sections: readonly (readonly Section[])[] = [
 const onlyWithAll: Readonly<Record<string, readonly string[]>> = {
   'test/e2e': [
     'ci-change-templates', 'ci-templates', 'clock-skew', 'contributing', 'disk-fill', 'during', 'faults-by-every-way', 'forecast', 'given-up-services', 'kubernetes-resize', 'kubernetes-weather', 'lab-aws-cli', 'late-aws',
-    'network-slow', 'own-etcd', 'own-kernel-ways', 'package', 'pressure', 'process-kill', 'report-html', 'service-stop', 'specimen-mesh', 'specimen-programs',
+    'network-slow', 'own-etcd', 'own-kernel-ways', 'package', 'pressure', 'process-kill', 'service-stop', 'specimen-mesh', 'specimen-programs',
   ],
-  'test/in-lab': ['approval', 'bad-weather', 'disk-full', 'during', 'etcd-lies', 'init', 'kill-at-every-step', 'killed-runs', 'lab', 'lab-life', 'lab-network', 'machine-ways', 'open-limits', 'prometheus', 'stop', 'sweep'],
+  'test/in-lab': ['approval', 'bad-weather', 'disk-full', 'during', 'etcd-lies', 'init', 'kill-at-every-step', 'killed-runs', 'lab', 'lab-life', 'lab-network', 'machine-ways', 'open-limits', 'prometheus', 'sweep'],
   'test/in-cluster': [
     'audit-trail', 'cpu-throttle', 'during', 'emit', 'forecast', 'gameday', 'gate', 'init', 'kubernetes-assets', 'kubernetes-bad-weather', 'kubernetes-faults', 'kubernetes-kill-at-every-step',
     'kubernetes-kubectl', 'kubernetes-lab', 'kubernetes-permissions', 'kubernetes-watchdog-job', 'node-ways', 'resource-limits', 'restricted-namespaces', 'schedule', 'secrets',
