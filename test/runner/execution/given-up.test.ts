@@ -1,14 +1,11 @@
 import assert from 'node:assert/strict';
 import { journalWords } from '../../../reports/words/journal.ts';
-import { realClock } from '../../../runner/core/clock.ts';
 import type { Cluster, Pod, Target } from '../../../runner/core/index.ts';
-import { createMask } from '../../../runner/core/mask.ts';
-import { environmentSchema } from '../../../runner/environment/environment.ts';
 import { failedJobs, failedRefreshes } from '../../../runner/execution/given-up.ts';
-import { connect } from '../../../runner/platform/clients/connect.ts';
 import { refusal } from '../../../runner/platform/clients/kubernetes-failure.ts';
 import type { KubernetesClient } from '../../../runner/platform/index.ts';
 import { startQueryServer, type Said } from '../platform/clients/query-server.ts';
+import { worldAt } from '../platform/clients/world-at.ts';
 
 const pod: Target = { kind: 'pod', name: 'export-x', id: 'u-1', zone: '', roles: [], group: undefined, etcdMember: undefined, namespace: 'shop', workload: 'job/export' };
 const machine: Target = { kind: 'instance', name: 'worker', id: 'i-1', zone: '', roles: [], group: 'workers', etcdMember: undefined, node: 'node-1' };
@@ -43,8 +40,7 @@ describe('the instance refresh of a group that was hit', () => {
 
   async function lookAt(said: Said): Promise<{ missing: string[]; notes: string[] }> {
     const server = await startQueryServer(() => said);
-    const aws = { region: 'eu-west-1', accountId: '123456789012', endpoint: server.endpoint, credentials: { accessKeyId: 'tester', secretAccessKey: 'a-secret-key' } };
-    const world = connect(environmentSchema.parse({ name: 'x', aws }), { version: '0', clock: realClock, mask: createMask() });
+    const world = worldAt(server.endpoint);
     const notes: string[] = [];
     try {
       return { missing: (await failedRefreshes([machine, pod], Date.parse(runBegan), world, new AbortController().signal, (fact) => void notes.push(journalWords.note(fact)))).map(journalWords.absence), notes };

@@ -9,6 +9,7 @@ import { ExpectedError } from '../../../../runner/core/errors.ts';
 import { createMask } from '../../../../runner/core/mask.ts';
 import type { World } from '../../../../runner/platform/world.ts';
 import { startQueryServer, type QueryServer, type Said } from './query-server.ts';
+import { worldAt } from './world-at.ts';
 
 const nothing: Said = { xml: '' };
 
@@ -301,9 +302,3 @@ describe('the AWS clients', () => {
     await assert.rejects(bare.ec2(), (error) => error instanceof ExpectedError && /bare has no aws section/.test(error.message));
   });
 });
-
-function worldAt(endpoint: string): World {
-  const credentials = { accessKeyId: 'id', secretAccessKey: 'secret' };
-  const aws = { region: 'eu-west-1', accountId: '123456789012', endpoint, credentials };
-  return connect(environmentSchema.parse({ name: 'x', aws }), { run: 'run-1', version: '1.2.3', clock: realClock, mask: createMask() });
-}

@@ -2,10 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { realClock } from '../../../../runner/core/clock.ts';
-import { createMask } from '../../../../runner/core/mask.ts';
-import { environmentSchema } from '../../../../runner/environment/environment.ts';
-import { connect } from '../../../../runner/platform/clients/connect.ts';
+import { worldAt } from './world-at.ts';
 
 describe('a bucket in another region', () => {
   for (const [status, code] of [[301, 'PermanentRedirect'], [400, 'IllegalLocationConstraintException']] as const) {
@@ -21,8 +18,7 @@ describe('a bucket in another region', () => {
       });
       await once(server.listen(0, '127.0.0.1'), 'listening');
       const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-      const aws = { region: 'eu-west-1', accountId: '123456789012', endpoint, credentials: { accessKeyId: 'tester', secretAccessKey: 'a-secret-key' } };
-      const world = connect(environmentSchema.parse({ name: 'x', aws }), { version: '0', clock: realClock, mask: createMask() });
+      const world = worldAt(endpoint);
       try {
         const s3 = await world.s3();
         for (let look = 0; look < 2; look += 1) assert.deepEqual(await s3.access('backups'), { policy: { Statement: [] }, publicAccessBlock: undefined });
