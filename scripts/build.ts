@@ -62,11 +62,14 @@ const joining = {
   metafile: true,
 } satisfies BuildOptions;
 
+/** The quick commands are second copies of code that the package already has in readable form. */
+const compact = { ...joining, minifyWhitespace: true, lineLimit: 200 } satisfies BuildOptions;
+
 const all = (patterns: readonly string[]): string[] => globSync(patterns, { cwd: root });
 const plugins = [onlyWhatIsUsed, ownPlaces(root), packages(root)];
 const [check, validate, together, pages] = await Promise.all([
-  build({ ...joining, plugins, entryPoints: [`cli/${quick[0]}.ts`] }),
-  build({ ...joining, splitting: false, plugins: [oneFile(root), ...plugins], entryPoints: [`cli/${quick[1]}.ts`] }),
+  build({ ...compact, plugins, entryPoints: [`cli/${quick[0]}.ts`] }),
+  build({ ...compact, splitting: false, plugins: [oneFile(root), ...plugins], entryPoints: [`cli/${quick[1]}.ts`] }),
   build({ ...joining, plugins: [apart, ...plugins], entryPoints: all(byPath) }),
   build({ ...making, entryPoints: all(forPages) }),
 ]);
@@ -88,7 +91,8 @@ try {
   // The compiler writes declarations for the whole library: unnameable types only matter if they are visible to users.
   const wrong = stdout.split('\n').filter((line) => seen.has(line.replace(/\.ts\(.*/, '.d.ts')));
   if (wrong.length > 0) throw new Error(`types that the package would lack:\n${wrong.join('\n')}`);
-  for (const [place, text] of seen) write(place, text);
+  // The types of schemas are nested so deeply that half of their text is indentation.
+  for (const [place, text] of seen) write(place, text.replaceAll(/^(?: {4})+/gm, (spaces) => '\t'.repeat(spaces.length / 4)));
 } finally {
   rmSync(types, { recursive: true });
 }
