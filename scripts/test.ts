@@ -34,6 +34,7 @@ const releases: readonly Release[] = [{ version: '1.29.4', condaMegabytes: 73 },
 /** One list after another; those of a list at the same time: with a lab in each, they mostly wait. */
 const sections: readonly (readonly Section[])[] = [
   [{ title: 'Types', run: (output) => check('typecheck', output) }],
+  [{ title: 'Format', run: (output) => check('lint:format', output) }],
   [{ title: 'Lint', run: (output) => check('lint:code', output) }],
   [{ title: 'Import directions', run: (output) => check('lint:imports', output) }],
   [{ title: 'Unit and contract tests', run: (output) => mocha('test:unit', output) }],
